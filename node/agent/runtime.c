@@ -30,6 +30,16 @@ static bool is_for_disk(struct agent *agent, const char *text)
     return !agent_sync(agent);
 }
 
+/* Ends the trial whose rollback was only a start, because of an upgrade. If that upgrade has ended
+ * the trial already, the turn's failure is from before the height, and no longer matters. */
+static void end_skipped_rollback(struct agent *agent)
+{
+    if (agent->guard.trial.record.stage == TRIAL_NONE)
+        agent_runtime_replaced(agent);
+    else
+        guard_drop_trial(agent);
+}
+
 static void ended(struct agent *agent, enum coord_step_kind step, bool ok, const char *text)
 {
     enum coord_step_kind carried = agent->node.carried_step;
@@ -66,6 +76,8 @@ static void ended(struct agent *agent, enum coord_step_kind step, bool ok, const
     }
     enum coord_event_kind kind = withdrawn ? EVENT_WITHDRAWN : EVENT_RUNTIME;
     agent_event(agent, &(struct coord_event){.kind = kind, .runtime = {step, ok}});
+    if (ok && step == STEP_RESTORE && carried == STEP_START)
+        end_skipped_rollback(agent);
 }
 
 /* Ends the step, but only once the node's group has had the time to see a stop. */
@@ -373,6 +385,8 @@ bool agent_runtime_upgrade(struct agent *agent, const struct node_step *step, st
     agent->node.facts.health = BACKUP_UNKNOWN;
     if (step->kind == STEP_REINIT)
         guard_forget_failure_cause(agent);
+    if (step->kind == STEP_REINIT && agent->node.facts.is_switch)
+        guard_note_switch(agent);
     agent->node.facts.plain = step->plain;
     agent->node.facts.at_height = true;
     if (step->kind == STEP_STOP)

@@ -44,7 +44,7 @@ struct preupgrade {
 /* Returns the height in data/upgrade-info.json if it names this version; otherwise 0. */
 static int64_t find_plan_height(const struct cosmovisor *tree, const char *version)
 {
-    const struct height_plan plan = upgrade_info_read_plan(tree);
+    const struct height_plan plan = upgrade_info_read_plan(tree->home);
     return strcasecmp(plan.name, version) == 0 ? (int64_t)plan.height : 0;
 }
 

@@ -76,11 +76,16 @@ bool guard_has_trial_fixed_node(const struct agent *agent)
            (health == BACKUP_SIGNING || health == BACKUP_IN_SYNC);
 }
 
+void guard_note_health(struct agent *agent)
+{
+    agent->guard.trial.record.health = classify_node_health(agent, count_signatures(agent));
+}
+
 void guard_begin_budget(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
     const struct signatures count = count_signatures(agent);
-    record->health = classify_node_health(agent, count);
+    guard_note_health(agent);
     record->account = (struct verdict_account){
         .budget = compute_miss_budget(agent),
         .share_before = count.blocks > 0 ? count.signs * VERDICT_ALL / count.blocks : VERDICT_ALL};

@@ -130,6 +130,9 @@ bool guard_free_reserve(const struct agent *agent);
 
 /* --- budget.c --- */
 
+/* Records whether the node signs, is only in sync or is stuck, for the backup that comes next. */
+void guard_note_health(struct agent *agent);
+
 /* Fixes how many blocks the validator may miss for a change that begins now, and records its health
  * and share of signatures before the change. */
 void guard_begin_budget(struct agent *agent);
@@ -153,7 +156,8 @@ void guard_poll_budget(struct agent *agent);
 /* --- trial.c --- */
 
 /* Records a turn's step in the trial before it begins. Returns the step that the runtime must carry
- * out, which is a rollback instead of a start if the version was given up. */
+ * out: a rollback instead of a start if the version was given up, and a start instead of a rollback
+ * that would lead to a version from before an upgrade's height. */
 enum coord_step_kind guard_begin_step(struct agent *agent, enum coord_step_kind step);
 /* Records in the trial that a turn's step has ended. A rollback that has succeeded ends the
  * trial. */
@@ -166,6 +170,10 @@ void guard_adopt_trial(struct agent *agent, const struct coord_memory *memory);
 
 /* Ends the trial without a verdict, since an upgrade replaces its version. */
 void guard_drop_trial(struct agent *agent);
+/* Records that an upgrade installs its version at a height. Nothing is rolled back from then on,
+ * until a turn installs a version that the agent can name: the operator's restore command would
+ * bring back what ran before the height. */
+void guard_note_switch(struct agent *agent);
 /* Keeps the trial's record in line with the turn and the next upgrade's height, ends a trial that
  * has passed, and saves changes. */
 void guard_poll_trial(struct agent *agent);

@@ -27,9 +27,7 @@ static uint64_t find_unseen_upgrade(const struct agent *agent)
     const char *home = place_home(agent->settings);
     if (!home || unseen == 0 || seen == 0 || agent->guard.trial.record.stage == TRIAL_NONE)
         return 0;
-    struct cosmovisor tree = {.home = ""};
-    snprintf(tree.home, sizeof tree.home, "%s", home);
-    uint64_t height = upgrade_info_read_plan(&tree).height;
+    uint64_t height = upgrade_info_read_plan(home).height;
     return height > seen && height <= seen + 2 * unseen + 1 ? height : 0;
 }
 
@@ -44,10 +42,12 @@ static bool has_reached_upgrade(const struct agent *agent)
 
 /* Returns whether the change installs a different version, and is not only a restart. Where the
  * agent cannot see what is installed, as with the operator's own commands, a named version counts
- * as different; so does any change if command.restore is set. */
+ * as different; so does any change if command.restore is set, except after a switch at a height. */
 static bool has_other_version(const struct agent *agent)
 {
     const struct runtime *runtime = agent->runtime;
+    if (agent->guard.trial.record.has_switched)
+        return false;
     if (runtime_leads_back(runtime))
         return true;
     if (runtime_traits(runtime)->runs_commands)
@@ -118,6 +118,12 @@ void guard_drop_trial(struct agent *agent)
         set_trial_stage(agent, TRIAL_NONE);
 }
 
+void guard_note_switch(struct agent *agent)
+{
+    agent->guard.trial.record.has_switched = true;
+    set_trial_stage(agent, TRIAL_NONE);
+}
+
 void guard_adopt_trial(struct agent *agent, const struct coord_memory *memory)
 {
     struct guard_trial *trial = &agent->guard.trial;
@@ -161,6 +167,8 @@ static void begin_change(struct agent *agent)
         record->stage = TRIAL_BEGUN;
     } else if (record->stage == TRIAL_INSTALLED && is_target_third_version(agent) &&
                agent->core.memory.attempts == 0) {
+        if (!runtime_has_backup(agent->runtime)) /* as after a plain restart: one is made now */
+            guard_note_health(agent);
         guard_reinstate_budget(agent);
     }
     if (record->is_waived)
@@ -204,6 +212,8 @@ static enum coord_step_kind begin_install(struct agent *agent)
     const char *target = runtime_target(agent->runtime);
     if (record->stage == TRIAL_NONE)
         begin_change(agent);
+    if (*target || *runtime_installed(agent->runtime))
+        record->has_switched = false; /* the upgrade's version becomes the previous one */
     bool returns = record->wants_return && (!*target || is_target_previous_version(agent));
     if (record->stage == TRIAL_INSTALLED && (returns || is_replacing_silent_version(agent)))
         begin_rollback(agent);
@@ -222,6 +232,8 @@ enum coord_step_kind guard_begin_step(struct agent *agent, enum coord_step_kind 
         begin_change(agent);
     else if (step == STEP_REINIT)
         actual = begin_install(agent);
+    else if (step == STEP_RESTORE && agent->guard.trial.record.has_switched)
+        actual = STEP_START;
     else if (step == STEP_RESTORE)
         begin_rollback(agent);
     else if (step == STEP_START && agent->guard.trial.record.stage == TRIAL_RETURNING)
@@ -414,7 +426,7 @@ void guard_judge_trial(struct agent *agent, struct coord_node *node)
     struct guard_trial *trial = &agent->guard.trial;
     if (!agent->runtime || !guard_is_on_trial(agent))
         return;
-    node->final = has_reached_upgrade(agent);
+    node->final = has_reached_upgrade(agent) || trial->record.has_switched;
     node->young = node->unproven = true;
     if (agent_is_in_maintenance(agent) || guard_is_at_upgrade(agent) ||
         guard_awaits_signing_choice(agent)) {

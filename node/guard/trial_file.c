@@ -36,7 +36,8 @@ static void parse_trial_record(const json_t *kept, struct trial_record *record)
             health > 0 && health <= BACKUP_STUCK ? (enum backup_health)health : BACKUP_UNKNOWN,
         .is_waived = in_bool(kept, "waived"),
         .wants_return = in_bool(kept, "wants_return"),
-        .last_height = (uint64_t)in_number(kept, "upgrade_height")};
+        .last_height = (uint64_t)in_number(kept, "upgrade_height"),
+        .has_switched = in_bool(kept, "switched")};
     for (enum trial_stage stage = TRIAL_NONE; stage <= TRIAL_RETURNING; stage++)
         if (strcmp(in_text(kept, "stage"), stages[stage]) == 0)
             record->stage = stage;
@@ -54,7 +55,7 @@ static json_t *build_trial_json(const struct trial_record *record)
     for (size_t i = 0; i < GUARD_FAILED_MAX && *record->failed[i]; i++)
         json_array_append_new(failed, json_text(record->failed[i]));
     return json_pack(
-        "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, s:o, s:I}",
+        "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, s:o, s:I, s:b}",
         "version", 1, "stage", stages[record->stage], "target", json_text(record->version),
         "budget", account->budget == VERDICT_NO_BUDGET ? NULL : json_number(account->budget),
         "missed", json_number(account->missed), "share_before", (int)account->share_before,
@@ -63,7 +64,7 @@ static json_t *build_trial_json(const struct trial_record *record)
         (json_int_t)record->counts_from.ms, "maintenance_ms", (json_int_t)record->rests_since.ms,
         "health", (int)record->health, "waived", record->is_waived, "wants_return",
         record->wants_return, "upgrade_height", json_number(record->last_height), "failed", failed,
-        "jailed_until_ms", (json_int_t)record->jailed_until.ms);
+        "jailed_until_ms", (json_int_t)record->jailed_until.ms, "switched", record->has_switched);
 }
 
 /* Passes the trial's stage and the node's earlier health to the runtime, which keeps the previous

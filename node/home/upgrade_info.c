@@ -19,18 +19,17 @@
 #define DATA "data"
 #define CURRENT "cosmovisor/current"
 
-static void join_home_path(const struct cosmovisor *tree, const char *place,
-                           char path[COSMOVISOR_PATH_MAX])
+static void join_home_path(const char *home, const char *place, char path[COSMOVISOR_PATH_MAX])
 {
-    snprintf(path, COSMOVISOR_PATH_MAX, "%s/%s", tree->home, place);
+    snprintf(path, COSMOVISOR_PATH_MAX, "%s/%s", home, place);
 }
 
 /* Returns the JSON in the file `place`, relative to the home; NULL if it cannot be read. */
-static json_t *load_json(const struct cosmovisor *tree, const char *place)
+static json_t *load_json(const char *home, const char *place)
 {
     char path[COSMOVISOR_PATH_MAX], error[INPUT_ERROR_MAX], *text;
     size_t size;
-    join_home_path(tree, place, path);
+    join_home_path(home, place, path);
     if (!input_text(path, INFO_MAX, true, &text, &size, error))
         return NULL;
     json_t *info = json_loadb(text, size, 0, NULL);
@@ -39,10 +38,10 @@ static json_t *load_json(const struct cosmovisor *tree, const char *place)
 }
 
 /* Reads the name and height from the upgrade-info.json at `place`. The height is 0 if there is no valid plan. */
-static struct height_plan read_plan(const struct cosmovisor *tree, const char *place)
+static struct height_plan read_plan(const char *home, const char *place)
 {
     struct height_plan plan = {.height = 0};
-    json_t *info = load_json(tree, place);
+    json_t *info = load_json(home, place);
     const char *name = json_string_value(json_object_get(info, "name"));
     json_int_t height = json_integer_value(json_object_get(info, "height"));
     if (name && *name && strlen(name) < sizeof plan.name && height > 0) {
@@ -99,37 +98,37 @@ bool upgrade_info_check_readable(const struct cosmovisor *tree, struct fault *fa
 void upgrade_info_renew_watch(const struct cosmovisor *tree, struct watch *watch)
 {
     char folder[COSMOVISOR_PATH_MAX];
-    join_home_path(tree, DATA, folder);
+    join_home_path(tree->home, DATA, folder);
     watch_renew(watch, folder);
 }
 
 bool upgrade_info_is_elsewhere(const struct cosmovisor *tree)
 {
     char config[COSMOVISOR_PATH_MAX], state[COSMOVISOR_PATH_MAX];
-    join_home_path(tree, "config", config);
-    join_home_path(tree, DATA "/application.db", state);
+    join_home_path(tree->home, "config", config);
+    join_home_path(tree->home, DATA "/application.db", state);
     return access(config, F_OK) != 0 && access(state, F_OK) != 0;
 }
 
-struct height_plan upgrade_info_read_plan(const struct cosmovisor *tree)
+struct height_plan upgrade_info_read_plan(const char *home)
 {
-    return read_plan(tree, DATA "/" UPGRADE_INFO_FILE);
+    return read_plan(home, DATA "/" UPGRADE_INFO_FILE);
 }
 
 struct height_plan upgrade_info_read_pending(const struct cosmovisor *tree)
 {
     static const struct height_plan nothing = {.height = 0};
-    struct height_plan plan = upgrade_info_read_plan(tree);
+    struct height_plan plan = upgrade_info_read_plan(tree->home);
     if (plan.height == 0 || cosmovisor_is_current(tree, plan.name))
         return nothing;
-    struct height_plan known = read_plan(tree, CURRENT "/" UPGRADE_INFO_FILE);
+    struct height_plan known = read_plan(tree->home, CURRENT "/" UPGRADE_INFO_FILE);
     return known.height == plan.height && strcasecmp(known.name, plan.name) == 0 ? nothing : plan;
 }
 
 struct height_plan upgrade_info_read_installed(const struct cosmovisor *tree)
 {
     static const struct height_plan nothing = {.height = 0};
-    struct height_plan plan = read_plan(tree, CURRENT "/" UPGRADE_INFO_FILE);
+    struct height_plan plan = read_plan(tree->home, CURRENT "/" UPGRADE_INFO_FILE);
     return plan.height > 0 && cosmovisor_is_current(tree, plan.name) ? plan : nothing;
 }
 
@@ -141,13 +140,13 @@ static struct height_plan read_version_plan(const struct cosmovisor *tree, const
     if (!cosmovisor_binary(tree, version, path, NULL) || !cosmovisor_folder(tree, version, folder))
         return (struct height_plan){.height = 0};
     snprintf(path, sizeof path, "cosmovisor/%s/" UPGRADE_INFO_FILE, folder);
-    return read_plan(tree, path);
+    return read_plan(tree->home, path);
 }
 
 bool upgrade_info_is_version_outdated(const struct cosmovisor *tree, const char *version,
                                       struct height_plan *since)
 {
-    *since = read_plan(tree, CURRENT "/" UPGRADE_INFO_FILE);
+    *since = read_plan(tree->home, CURRENT "/" UPGRADE_INFO_FILE);
     bool done = since->height > 0 &&
                 strcasecmp(read_version_plan(tree, since->name).name, since->name) == 0;
     if (!done || strcasecmp(version, since->name) == 0 || cosmovisor_is_current(tree, version))
@@ -158,7 +157,7 @@ bool upgrade_info_is_version_outdated(const struct cosmovisor *tree, const char 
 
 void upgrade_info_read_info_field(const struct cosmovisor *tree, char *info, size_t room)
 {
-    json_t *object = load_json(tree, DATA "/" UPGRADE_INFO_FILE);
+    json_t *object = load_json(tree->home, DATA "/" UPGRADE_INFO_FILE);
     const char *found = json_string_value(json_object_get(object, "info"));
     snprintf(info, room, "%s", found && strlen(found) < room ? found : "");
     json_decref(object);
@@ -169,7 +168,7 @@ static bool write_json(const struct cosmovisor *tree, const char *place, const c
                        json_t *info, struct fault *fault)
 {
     char folder[COSMOVISOR_PATH_MAX];
-    join_home_path(tree, place, folder);
+    join_home_path(tree->home, place, folder);
     char *text = json_dumps(info, JSON_COMPACT);
     int OPENED fd = disk_folder(folder, fault);
     bool good = text
@@ -185,9 +184,9 @@ static bool write_json(const struct cosmovisor *tree, const char *place, const c
  * only plans that are still to come, as cosmovisor does: there a past plan would block those after it. */
 void upgrade_info_advance_batch(const struct cosmovisor *tree, uint64_t stored)
 {
-    json_t *list = load_json(tree, DATA "/" UPGRADE_INFO_BATCH_FILE), *next = NULL,
+    json_t *list = load_json(tree->home, DATA "/" UPGRADE_INFO_BATCH_FILE), *next = NULL,
            *left = json_array(), *at;
-    json_int_t first = 0, noted = (json_int_t)upgrade_info_read_plan(tree).height;
+    json_int_t first = 0, noted = (json_int_t)upgrade_info_read_plan(tree->home).height;
     struct fault unused; /* it is tried again */
     size_t i;
     json_array_foreach(list, i, at)
@@ -215,7 +214,7 @@ void upgrade_info_advance_batch(const struct cosmovisor *tree, uint64_t stored)
 
 bool upgrade_info_mark_handled(const struct cosmovisor *tree, struct fault *fault)
 {
-    json_t *info = load_json(tree, DATA "/" UPGRADE_INFO_FILE);
+    json_t *info = load_json(tree->home, DATA "/" UPGRADE_INFO_FILE);
     return !info || write_json(tree, CURRENT, UPGRADE_INFO_FILE, info, fault);
 }
 
@@ -223,7 +222,7 @@ bool upgrade_info_write_plan(const struct cosmovisor *tree, const struct height_
                              const char *info, struct fault *fault)
 {
     char folder[COSMOVISOR_PATH_MAX];
-    join_home_path(tree, DATA, folder);
+    join_home_path(tree->home, DATA, folder);
     (void)mkdir(folder, 0700); /* a failure shows when the file is written */
     return write_json(tree, DATA, UPGRADE_INFO_FILE,
                       json_pack("{s:s, s:s, s:I, s:o*}", "name", plan->name, "time", ZERO_TIME,

@@ -23,7 +23,7 @@ struct height_plan {
 };
 
 /* Returns the plan in data/upgrade-info.json. Its height is 0 if there is none. */
-struct height_plan upgrade_info_read_plan(const struct cosmovisor *tree);
+struct height_plan upgrade_info_read_plan(const char *home);
 
 /* Returns the plan in data/upgrade-info.json if it is still pending: the current version was not
  * installed for it and has not skipped it. Otherwise its height is 0. */

@@ -97,6 +97,7 @@ struct trial_record {
     bool is_waived;             /* the operator wants no budget for the next change */
     bool wants_return;          /* the operator has asked for the previous version */
     uint64_t last_height; /* of an upgrade, after which no version returns; 0: none is known */
+    bool has_switched;    /* the latest version that the agent knows of was installed at a height */
     char failed[GUARD_FAILED_MAX][RUNTIME_TARGET_MAX]; /* versions, the latest first */
 };
 

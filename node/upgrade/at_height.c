@@ -286,7 +286,7 @@ static void check_upgrade_readiness(struct agent *agent)
     struct fault now = {""};
     bool scheduled = next && strcmp(plan->name, next->name) == 0;
     snprintf(info, sizeof info, "%s", scheduled ? next->info : "");
-    if (!*info && strcmp(upgrade_info_read_plan(tree).name, plan->name) == 0)
+    if (!*info && strcmp(upgrade_info_read_plan(tree->home).name, plan->name) == 0)
         upgrade_info_read_info_field(tree, info, sizeof info);
     next_binary_prepare(agent, plan->height > 0 ? plan->name : "", info);
     if (plan->height > 0)

@@ -95,7 +95,7 @@ static bool has_node_passed(const struct agent *agent)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     uint64_t height = at_height->record.plan.height;
-    bool is_voted = upgrade_info_read_plan(&agent->upgrade->program.tree).height == height;
+    bool is_voted = upgrade_info_read_plan(agent->upgrade->program.tree.home).height == height;
     return !at_height->record.replaces && !at_height->record.is_requested &&
            at_height->facts.node == HEIGHT_NODE_ANSWERS &&
            at_height->facts.applied >= height + !is_voted;

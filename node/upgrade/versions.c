@@ -68,7 +68,7 @@ struct height_plan versions_read_pending(const struct agent *agent, bool is_need
     const struct switch_record *record = &agent->upgrade->at_height.record;
     if (get_kind(agent) == VERSIONS_IN_TREE)
         return upgrade_info_read_pending(tree);
-    const struct height_plan plan = upgrade_info_read_plan(tree);
+    const struct height_plan plan = upgrade_info_read_plan(tree->home);
     bool is_repeated = is_needed && record->stage == SWITCH_DONE;
     /* The file still names the last voted plan while a later, agreed one is being installed. */
     bool is_overtaken = record->stage != SWITCH_NONE && record->stage != SWITCH_DONE &&

@@ -138,10 +138,21 @@ def is_return_covered(history: History, run: Run, left: Run, successor: Run) -> 
     return history.makes_backups and successor.by == Actor.STAGGER and not (by_hand or backup_given_up or restored_by_hand)
 
 
+def has_crossed_height(history: History, run: Run) -> bool:
+    """Returns whether this is the upgrade's version on data that the old one, or a snapshot, has brought to the height. The stand-in also
+    syncs across the height with the new version, which a real node refuses; that counts as a patch."""
+    reached_at = next((at for at, event in history.events if event == Event.UPGRADE_HEIGHT_REACHED), FOREVER)
+    mark = run.marks["application.db"]
+    if run.version.software != UPGRADE_NAME or run.at < reached_at or not mark:
+        return False
+    is_from_new_version = mark.writer and history.versions[mark.writer].software == UPGRADE_NAME
+    return not is_from_new_version and mark.height + 2 >= history.find_blocks(0, reached_at)[-1].height
+
+
 def has_returned_over_height(history: History, run: Run) -> bool:
     """Returns whether this start is of a version from before the upgrade, after one from after it, and no person has caused that."""
-    upgraded = next((other for other in list_earlier_runs(history, run) if other.version.software == UPGRADE_NAME), None)
-    if not upgraded or run.version.software == UPGRADE_NAME or not history.count_events(0, upgraded.at, Event.UPGRADE_HEIGHT_REACHED):
+    upgraded = next((other for other in list_earlier_runs(history, run) if has_crossed_height(history, other)), None)
+    if not upgraded or run.version.software == UPGRADE_NAME:
         return False
     asked = any(command.target == run.version.name or not command.is_a("reboot")
                 for command in history.find_commands(upgraded.at, run.at, "reboot", "backup restore"))
