@@ -183,7 +183,10 @@ int64_t roll_power(const struct roll *roll, struct roll_question question)
 int64_t roll_rival(const struct roll *roll, struct roll_question question)
 {
     const uint8_t *mine = question.hash;
-    int64_t most = 0;
+    int64_t most = 0, with_mine = roll_power(roll, question);
+    question.hash = NULL;
+    if (roll_power(roll, question) == with_mine && roll_hash_set(mine))
+        return 0; /* all agree, as they nearly always do */
     for (uint32_t i = 0; i < roll->count; i++) {
         const struct roll_record *record = &roll->voices[i].record;
         question.hash = question.ask == ROLL_LAST ? record->last_hash : record->genesis;

@@ -249,6 +249,7 @@ add_library(stagger_sim STATIC
     upgrade/hosts.c
     upgrade/people.c
     upgrade/reopen.c
+    upgrade/shortcuts.c
     upgrade/talk.c
     upgrade/upgrade.c
     world/agents.c

@@ -18,25 +18,6 @@
 #define PREVOTE 2
 #define PRECOMMIT 3
 
-bool network_can_run_steadily(const struct network *net)
-{
-    for (const struct sim_fault *f = net->faults; f < net->faults + net->fault_count; f++)
-        if (f->kind != FAULT_ASLEEP &&
-            (f->kind != FAULT_LOSE_HOST || f->at_ms >= net->config->upgrade.halt_ms))
-            return false;
-    return network_is_cosmos_chain(net) && !net->liars && !net->trace && !net->history;
-}
-
-void network_note_absence(struct network *net, uint32_t host_id)
-{
-    if (!net->steady)
-        return;
-    uint32_t validator = net->hosts[host_id].validator;
-    if (net->missed)
-        net->missed[validator] += (uint32_t)net->result->blocks;
-    jail_note_first_misses(net->jail, validator, net->result->blocks);
-}
-
 /* Returns the chain with this attempt and branch, or NULL if no node has started it. */
 static struct network_chain *find_chain(struct network *net, uint32_t attempt, uint32_t branch)
 {
@@ -250,8 +231,6 @@ static void deliver_block(struct network *net, const struct network_chain *chain
         if (predict_branch(net, host_id) != host->branch)
             move_to_own_branch(net, host_id, chain);
     }
-    if ((int32_t)chain->attempt == net->proven)
-        network_reopen_due_nodes(net, chain);
 }
 
 /* Commits the chain's next block: updates the statistics, checks the invariants, delivers the block
@@ -271,8 +250,14 @@ static void commit_block(struct network *net, struct network_chain *chain)
     if (network_power_for_report(net, chain->power) < net->result->min_live)
         net->result->min_live = network_power_for_report(net, chain->power);
     check_block(net, chain);
-    if (!net->steady)
+    if (net->steady)
+        net->result->steps += chain->joined_agents;
+    else
         deliver_block(net, chain);
+    if ((int32_t)chain->attempt == net->proven) {
+        network_reopen_due_nodes(net, chain);
+        network_become_steady_if_settled(net, chain);
+    }
     chain->power = chain->other_power = 0;
     schedule_round_end(net, chain, net->config->block_time_ms - SIGN_MS);
 }
@@ -347,8 +332,7 @@ void network_join_chain(struct network *net, uint32_t host_id)
         chain->power = sum_signing_liars(net);
     }
     host->head = chain->head;
-    chain->joined += net->steady ? host->power : 0;
-    network_note_absence(net, host_id);
+    network_note_joining(net, chain, host_id);
     if (host->head.n >= host->rung.first.n && predict_branch(net, host_id) != host->branch) {
         move_to_own_branch(net, host_id,
                            chain); /* it replays the blocks, and diverges where it would have */

@@ -167,7 +167,7 @@ static void update_progress_bar(const struct network *net)
 void network_on_progress_timer(struct network *net, const struct happening *happening)
 {
     (void)happening;
-    if (net->proven >= 0 && !network_is_cosmos_chain(net)) {
+    if (net->proven >= 0 && !net->steady && !network_is_cosmos_chain(net)) {
         confirm_waiting_genesis(net);
         report_plan_done(net);
     }
@@ -251,7 +251,8 @@ static void count_host_outcomes(struct network *net, const struct network_chain 
         if (finished)
             continue;
         enum report_why why = explain_missing_host(net, host_id, chain);
-        network_note_absence(net, host_id);
+        if (!network_is_on_chain(host, chain))
+            network_note_absence(net, host_id);
         if (!has_stopped(net, chain) && is_gone_for_good(host))
             jail_note_lost(net->jail, host->validator);
         r->upgrade.missing[why]++;

@@ -122,7 +122,8 @@ static uint32_t find_agents_attempt(const struct network *net)
 
 void network_follow_agents(struct network *net)
 {
-    if (net->config->strategy != STRATEGY_DRAW || !net->halted || network_is_cosmos_chain(net))
+    if (net->config->strategy != STRATEGY_DRAW || !net->halted || net->steady ||
+        network_is_cosmos_chain(net))
         return;
     uint32_t attempt = find_agents_attempt(net);
     if (attempt > net->call.attempt)

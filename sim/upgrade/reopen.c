@@ -13,7 +13,7 @@ static bool has_signed_latest_block(const struct network *net, const struct netw
     if (host->role == HOST_LIAR)
         return net->liars_sign;
     return network_is_on_chain(host, chain) &&
-           host->sign_state[chain->rung.new_id].height.n == chain->head.n;
+           (net->steady || host->sign_state[chain->rung.new_id].height.n == chain->head.n);
 }
 
 /* Returns the validator set as reopen_turn() needs it, with made-up addresses in ascending order.
@@ -31,11 +31,18 @@ static struct reopen_member *list_reopen_members(const struct network *net,
     return members;
 }
 
+static void set_tx_refusal(struct network *net, struct network_host *host, bool refuses)
+{
+    net->refusing_nodes += refuses - host->refuses_txs;
+    host->refuses_txs = refuses;
+}
+
 void network_decide_tx_refusal(struct network *net, uint32_t host_id)
 {
     struct network_host *host = &net->hosts[host_id];
-    host->refuses_txs = host->role == HOST_AGENT && host->rung.new_program &&
-                        reopen_spares(net->power, host->power);
+    set_tx_refusal(net, host,
+                   host->role == HOST_AGENT && host->rung.new_program &&
+                       reopen_spares(net->power, host->power));
 }
 
 /* Returns whether the node still refuses transactions on this chain and its agent is ready to
@@ -48,10 +55,11 @@ static bool is_ready_to_reopen(const struct network_host *host, const struct net
 }
 
 /* Stops the node, and schedules its return with transactions enabled. */
-static void restart_to_reopen(struct network *net, uint32_t host_id)
+static void restart_to_reopen(struct network *net, struct network_chain *chain, uint32_t host_id)
 {
     struct network_host *host = &net->hosts[host_id];
     host->reopening = true;
+    network_note_leaving(net, chain, host_id);
     network_set_node_running(net, host_id, false);
     network_schedule(net, STOP_MS + host->start_ms, network_on_node_reopened, host_id, 0);
 }
@@ -62,16 +70,18 @@ void network_on_node_reopened(struct network *net, const struct happening *happe
     struct network_host *host = &net->hosts[host_id];
     if (!host->reopening || !host->agent_up || host->host_down)
         return;
-    host->reopening = host->refuses_txs = false;
+    host->reopening = false;
+    set_tx_refusal(net, host, false);
     net->open_ms = net->now_ms;
     network_set_node_running(net, host_id, true);
     network_join_chain(net, host_id);
 }
 
-void network_reopen_due_nodes(struct network *net, const struct network_chain *chain)
+void network_reopen_due_nodes(struct network *net, struct network_chain *chain)
 {
     struct height proof = height_after(chain->rung.first, net->policy.trial);
-    if (!chain->rung.new_program || reopen_slot(proof, chain->head).n == 0)
+    if (net->refusing_nodes == 0 || !chain->rung.new_program ||
+        reopen_slot(proof, chain->head).n == 0)
         return;
     struct reopen_member *members = list_reopen_members(net, chain);
     const struct reopen_turn turn = reopen_turn(members, net->members, proof, chain->head);
@@ -86,7 +96,7 @@ void network_reopen_due_nodes(struct network *net, const struct network_chain *c
         leaving += member && leaves;
         going += member && leaves ? host->power : 0;
         if (leaves)
-            restart_to_reopen(net, host_id);
+            restart_to_reopen(net, chain, host_id);
     }
     free(members);
     if (leaving > 0)

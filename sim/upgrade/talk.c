@@ -226,11 +226,17 @@ static void on_gossip_round_due(struct network *net, const struct happening *hap
     for (uint32_t c = 0; c < net->group_count; c++) {
         net->groups[c].heard = net->groups[c].changed;
         net->groups[c].changed = false;
+        network_classify_news(net, &net->groups[c]);
     }
     struct ladder_event heard = {.kind = LADDER_HEARD};
-    for (uint32_t host_id = 0; host_id < net->host_count; host_id++)
-        if (net->groups[net->hosts[host_id].group].heard)
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+        const struct network_host *host = &net->hosts[host_id];
+        const struct gossip_group *group = &net->groups[host->group];
+        if (group->is_routine && !network_needs_routine_news(net, host))
+            net->result->steps += host->agent_up;
+        else if (group->heard)
             network_step_agent(net, host_id, &heard);
+    }
     if (had_news)
         network_schedule_gossip(net);
 }

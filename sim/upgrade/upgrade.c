@@ -255,7 +255,7 @@ static void lose_random_hosts(struct network *net)
 void network_run(struct network *net)
 {
     struct happening next;
-    net->steady = network_can_run_steadily(net);
+    network_choose_shortcuts(net);
     write_trace_header(net);
     network_schedule(net, net->config->upgrade.halt_ms, on_halt_reached, 0, 0);
     for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {

@@ -7,6 +7,7 @@
  *     queue ──> agents.c   passes events to ladder_step() and carries out its effects
  *           ──> hosts.c    backups, genesis files and node starts, and how they fail
  *           ──> blocks.c   who signs what, and which blocks result
+ *           ──> shortcuts.c  visits to hosts that would change nothing
  *           ──> reopen.c   restarts after the trial, during which nodes refuse transactions
  *           ──> talk.c     gossip, and the false records of liars
  *           ──> people.c   operators who upgrade by hand
@@ -92,7 +93,6 @@ struct network_host {
     uint32_t position;
     enum network_role role;
     bool wants_agent; /* it has an agent, or would have one under the strategy `draw` */
-    uint32_t group;   /* its gossip group */
     int64_t trouble_until_ms[TROUBLE_COUNT];
     uint32_t trouble_after_blocks[TROUBLE_COUNT];       /* blocks until the trouble shows */
     int64_t prepare_ms, backup_ms, export_ms, start_ms; /* how long each step takes here */
@@ -101,6 +101,7 @@ struct network_host {
 
     /* The agent. */
     bool agent_up, has_journal, has_news;
+    uint32_t group;   /* its gossip group */
     uint32_t edition; /* counts the records that it has announced */
     struct ladder ladder;
     struct ladder_memory journal;
@@ -124,7 +125,8 @@ struct network_host {
     struct ladder_rung rung;     /* the binary, chain id and first height of its attempt */
     struct ladder_signed sign_state[2]; /* under the old chain id and the new one */
     struct height head;
-    uint32_t signed_on; /* the index of the chain on which it signed last */
+    uint64_t away_since; /* in a steady run: how many blocks there were when it left the chain */
+    uint32_t signed_on;  /* the index of the chain on which it signed last */
 };
 
 /* The faults of a gossip group's links. The order matches the faults from FAULT_PARTITION. */
@@ -148,7 +150,9 @@ struct gossip_group {
     uint32_t kept, kept_version;   /* the attempt and the version at the last roll_keep() */
     int64_t until_ms[LINK_FAULTS]; /* when each fault ends */
     int64_t slow_by_ms, next_ms;   /* the delay of a slow link, and its next exchange */
+    int64_t heard_power;           /* the power that it had heard of at its last round */
     bool changed, heard;
+    bool is_routine; /* see network_classify_news() */
 };
 
 /* The reasons why a node's state can differ from the majority's. */
@@ -165,6 +169,7 @@ struct network_chain {
     int64_t power;              /* the power that has signed the next block in this round */
     int64_t other_power;        /* the power that has signed a different block in this round */
     int64_t joined;             /* in a steady run: the power of the nodes on this chain */
+    uint32_t joined_agents;     /* ... and how many of them have an agent */
     int64_t locked;             /* the power that is locked on a block of this height */
     uint64_t timer_serial;      /* incrementing it cancels the pending end of the round */
     int64_t first_ms, block_ms; /* when its first and its latest block came */
@@ -191,11 +196,12 @@ struct network {
     int64_t finished_ms;         /* when a host last finished its upgrade */
     int64_t gossip_ms, block_ms; /* the times of the latest gossip round and the latest block */
     int64_t open_ms;             /* when a node last began to accept transactions again; 0: never */
+    int32_t refusing_nodes;      /* those that accept no transactions yet */
     bool halted, over, gossip_scheduled;
-    bool steady;             /* see network_can_run_steadily() */
-    uint32_t awaited_host;   /* the host that last kept the run from ending */
-    int32_t proven;          /* the attempt that has completed its trial; -1: none */
-    uint32_t viable_attempt; /* the first attempt that could succeed, as judged at the halt */
+    bool takes_shortcuts, steady; /* see shortcuts.c below */
+    uint32_t awaited_host;        /* the host that last kept the run from ending */
+    int32_t proven;               /* the attempt that has completed its trial; -1: none */
+    uint32_t viable_attempt;      /* the first attempt that could succeed, as judged at the halt */
 
     struct network_host *hosts;
     uint32_t host_count, members;
@@ -340,16 +346,32 @@ void network_crash_host(struct network *net, uint32_t host_id);
  * An operator who works by hand continues where the crash interrupted. */
 network_event network_on_host_booted;
 
-/* --- blocks.c --- */
+/* --- shortcuts.c --- */
 
-/* Returns whether the run is steady: a node that has joined the chain signs every later round, and
- * nothing looks at single signatures. Its blocks then visit no host, so a host's head and signing
- * state stay as they were when it joined. The result is the same either way. */
-bool network_can_run_steadily(const struct network *net);
+/* Decides at the start whether the run takes shortcuts, and whether it is steady already. In a
+ * steady run, a node on the chain signs every round, and nothing looks at single signatures. Its
+ * blocks then visit no host, so a host's head and signing state stay as they were when it joined. */
+void network_choose_shortcuts(struct network *net);
 
-/* In a steady run, records that the host has missed all blocks so far. Called once for each host:
- * when it joins, or else at the end. */
+/* Makes the rest of the run steady if every agent has proven the only chain, and has dropped its
+ * backup. The watch for jail cannot take up a steady run midway. */
+void network_become_steady_if_settled(struct network *net, struct network_chain *chain);
+
+/* In a steady run, count the host's node as on the chain from now on, or as away from it. */
+void network_note_joining(struct network *net, struct network_chain *chain, uint32_t host_id);
+void network_note_leaving(struct network *net, struct network_chain *chain, uint32_t host_id);
+
+/* In a steady run, records the blocks that the host has missed while it was away. */
 void network_note_absence(struct network *net, uint32_t host_id);
+
+/* Sets group->is_routine if this round's news can only matter to agents that wait for the others:
+ * the group has heard of no one new, and no one has stalled or given up. */
+void network_classify_news(const struct network *net, struct gossip_group *group);
+
+/* Returns whether routine news can change what the host's agent does. */
+bool network_needs_routine_news(const struct network *net, const struct network_host *host);
+
+/* --- blocks.c --- */
 
 /* Puts a node that has just started on the chain of its data: it catches up, and signs the pending
  * block if it can. */
@@ -372,7 +394,7 @@ void network_decide_tx_refusal(struct network *net, uint32_t host_id);
 
 /* Restarts the nodes whose turn it is to accept transactions again. Called after each block of the
  * proven chain. */
-void network_reopen_due_nodes(struct network *net, const struct network_chain *chain);
+void network_reopen_due_nodes(struct network *net, struct network_chain *chain);
 
 /* Completes the restart after which the node of host `who` accepts transactions again. */
 network_event network_on_node_reopened;

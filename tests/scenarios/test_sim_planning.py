@@ -155,10 +155,14 @@ class Ends(unittest.TestCase):
 
     def test_a_steady_run_equals_one_that_follows_every_signature(self) -> None:
         """A digest needs every signature, so it turns the shortcut off."""
-        for words in ("--no-agent 40% --people within:30m", "--strategy chat --people 5m --lost 1 --loss 20%", "--late top2:20m --until 75m",
-                      "--no-agent 30% --people never --upgrade switch-skip", "--strategy omniscient --no-agent 60% --people 10m"):
+        cosmos = [f"{UPGRADE} --slashing 100,0.5 {words}" for words in (
+            "--no-agent 40% --people within:30m", "--strategy chat --people 5m --lost 1 --loss 20%", "--late top2:20m --until 75m",
+            "--no-agent 30% --people never --upgrade switch-skip", "--strategy omniscient --no-agent 60% --people 10m")]
+        kira = [f"--validators 24 --upgrade any {words}" for words in (
+            "--no-agent 40% --people within:30m", "--no-vote 10% --lost 2 --loss 20%", "--no-agent 40% --people 40m --enrolment 15m")]
+        for words in cosmos + kira:
             with self.subTest(words):
-                both = [subprocess.run([STAGGER, "sim", *f"{UPGRADE} --slashing 100,0.5 --runs 8 --json - {words} {digest}".split()],
+                both = [subprocess.run([STAGGER, "sim", *f"{words} --runs 8 --json - {digest}".split()],
                                        capture_output=True, text=True, check=False).stdout for digest in ("", "--digest")]
                 steady, followed = ([json.loads(line) | {"wall_s": 0, "trace_sha256": "", "command": ""} for line in text.splitlines()] for text in both)
                 self.assertEqual((len(steady), steady), (9, followed))
