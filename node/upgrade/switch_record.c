@@ -2,11 +2,14 @@
 #include "node/upgrade/switch_record.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "node/base/json_value.h"
+#include "node/base/rights.h"
 
 #define NAME "height.json"
 
@@ -46,6 +49,23 @@ bool switch_record_save(const char *dir, const struct switch_record *record, str
                                json_text(record->target), "fingerprint", fingerprint),
                      fault) ||
            fault_within(fault, "the upgrade's progress cannot be noted");
+}
+
+/* Returns when the file was last written, in ns, or 0 if there is none. */
+static int64_t read_written_ns(const char *folder, const char *name)
+{
+    char path[PATH_MAX];
+    struct stat about;
+    snprintf(path, sizeof path, "%s/%s", folder, name);
+    RIGHTS_FOR(path);
+    if (stat(path, &about) != 0)
+        return 0;
+    return (int64_t)about.st_mtim.tv_sec * 1000000000 + about.st_mtim.tv_nsec;
+}
+
+bool switch_record_precedes_request(const char *dir, const char *home)
+{
+    return read_written_ns(dir, NAME) < read_written_ns(home, "data/" UPGRADE_INFO_FILE);
 }
 
 bool switch_record_is_about(const struct switch_record *record, const struct height_plan *plan)

@@ -43,6 +43,9 @@ struct switch_record switch_record_load(const char *dir);
 MUST_CHECK bool switch_record_save(const char *dir, const struct switch_record *record,
                                    struct fault *fault);
 
+/* Returns whether the node in `home` has written upgrade-info.json since the record was saved. */
+bool switch_record_precedes_request(const char *dir, const char *home);
+
 bool switch_record_is_about(const struct switch_record *record, const struct height_plan *plan);
 
 /* Returns whether an installation has begun or is requested, and has not succeeded yet. */

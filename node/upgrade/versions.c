@@ -69,7 +69,10 @@ struct height_plan versions_read_pending(const struct agent *agent, bool is_need
     if (get_kind(agent) == VERSIONS_IN_TREE)
         return upgrade_info_read_pending(tree);
     const struct height_plan plan = upgrade_info_read_plan(tree->home);
-    bool is_repeated = is_needed && record->stage == SWITCH_DONE;
+    /* A line in the log can be old, or from a stranger. A node that does halt there again, on
+     * restored data, also writes the file again. */
+    bool is_repeated = is_needed && record->stage == SWITCH_DONE &&
+                       switch_record_precedes_request(agent_dir(agent), tree->home);
     /* The file still names the last voted plan while a later, agreed one is being installed. */
     bool is_overtaken = record->stage != SWITCH_NONE && record->stage != SWITCH_DONE &&
                         plan.height < record->plan.height && !is_needed;
