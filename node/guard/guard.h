@@ -84,6 +84,10 @@ struct signing_facts guard_gather_signing_facts(struct agent *agent);
 /* Replaces the node's lower signing state by the agent's copy. */
 MUST_CHECK bool guard_restore_signing_state(struct agent *agent, struct fault *fault);
 
+/* Gives a node that is no validator and has never signed a blank signing state, if it has none.
+ * It would exit at its start otherwise. */
+void guard_create_blank_signing_state(struct agent *agent);
+
 /* Discards the agent's copy of the signing state. If the node's file is still that copy, the file
  * that it replaced is put back, and a running node then needs a restart. A missing file is created
  * blank. */

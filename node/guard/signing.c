@@ -1,10 +1,13 @@
 /* Keeps a copy of the highest signing state that the node has had, for the rule in
  * coord/start.h. The copy is read and saved in one go, so an agent that continues after a crash
  * knows all that the one before it has seen. */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "node/base/disk.h"
 #include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
@@ -327,6 +330,20 @@ bool guard_restore_signing_state(struct agent *agent, struct fault *fault)
         ", is back in its place",
         s->path, s->replaced ? "lower than before" : "missing", s->copy.point.height);
     return true;
+}
+
+void guard_create_blank_signing_state(struct agent *agent)
+{
+    const struct guard_signing *s = &agent->guard.signing;
+    struct fault fault;
+    if (!agent_is_follower(agent) || !s->path || s->copy.content || disk_allows(s->path, F_OK) ||
+        errno != ENOENT)
+        return;
+    if (signing_state_write(s->path, NULL, &fault))
+        agent_say(
+            agent, LEVEL_INFO,
+            "%.200s was missing, as after a snapshot: this node has never signed, and gets a blank one",
+            s->path);
 }
 
 bool guard_reset_signing_state(struct agent *agent, struct fault *fault)

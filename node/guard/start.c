@@ -134,6 +134,8 @@ enum start_answer guard_apply_start_answer(void *owner, enum start_answer answer
         answer = START_NOT_BELOW_COPY;
     if (answer == START_WITHOUT_COPY)
         guard_drop_signing_copy(agent);
+    if (answer == START_NOW && !agent->life.suspended)
+        guard_create_blank_signing_state(agent);
     if (start_is_allowed(answer))
         guard_note_signing_allowed(agent);
     agent->guard.answer = answer;

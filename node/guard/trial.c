@@ -154,15 +154,21 @@ static bool is_target_third_version(const struct agent *agent)
            strcmp(target, record->version) != 0;
 }
 
+/* Returns whether the version that runs becomes the previous one, although its trial has not ended:
+ * it was only restarted, or it has fixed a stuck node, to which a rollback would not help. */
+static bool is_trial_superseded(const struct agent *agent)
+{
+    return is_target_third_version(agent) && guard_is_on_trial(agent) &&
+           (!has_other_version(agent) || guard_has_trial_fixed_node(agent));
+}
+
 /* Records that the node is being stopped for a change, with its limit of missed blocks and its
- * halt-height. A trial in progress keeps its count. But a version that has fixed a stuck node
- * becomes the previous one at once, as a rollback to the stuck one would not help. */
+ * halt-height. A trial in progress keeps its count, unless it is superseded. */
 static void begin_change(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
     uint64_t halt_height = halt_settings_read_height(agent->settings);
-    if (record->stage == TRIAL_NONE ||
-        (is_target_third_version(agent) && guard_has_trial_fixed_node(agent))) {
+    if (record->stage == TRIAL_NONE || is_trial_superseded(agent)) {
         guard_begin_budget(agent);
         record->stage = TRIAL_BEGUN;
     } else if (record->stage == TRIAL_INSTALLED && is_target_third_version(agent) &&
@@ -212,8 +218,9 @@ static enum coord_step_kind begin_install(struct agent *agent)
     const char *target = runtime_target(agent->runtime);
     if (record->stage == TRIAL_NONE)
         begin_change(agent);
-    if (*target || *runtime_installed(agent->runtime))
-        record->has_switched = false; /* the upgrade's version becomes the previous one */
+    if (*runtime_installed(agent->runtime))
+        record->has_switched =
+            false; /* the driver keeps the upgrade's version as the previous one */
     bool returns = record->wants_return && (!*target || is_target_previous_version(agent));
     if (record->stage == TRIAL_INSTALLED && (returns || is_replacing_silent_version(agent)))
         begin_rollback(agent);
@@ -250,6 +257,11 @@ void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok)
     bool returns = record->stage == TRIAL_RETURNING;
     if (step != STEP_START) /* that is asked for again and again while a node is silent */
         reset_evidence(agent);
+    if (ok && step == STEP_REINIT && record->has_switched && *record->version &&
+        guard_is_on_trial(agent)) {
+        record->has_switched = false; /* only now do the operator's commands lead back to it */
+        guard_save_trial(agent);
+    }
     if (!ok && returns && step == STEP_RESTORE) {
         /* A version that the operator installs next must not be given up for one that has failed to return. */
         record->account.budget = VERDICT_NO_BUDGET;
@@ -434,6 +446,7 @@ void guard_judge_trial(struct agent *agent, struct coord_node *node)
         return;
     }
     const struct verdict_sight sight = gather_verdict_facts(agent, node);
+    trial->may_be_migrating = sight.works && !sight.answers;
     if (agent->node.step != STEP_NONE) {
         node->overdue = is_step_overdue(agent, &sight);
         if (node->overdue)

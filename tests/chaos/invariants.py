@@ -140,13 +140,15 @@ def is_return_covered(history: History, run: Run, left: Run, successor: Run) -> 
 
 def has_crossed_height(history: History, run: Run) -> bool:
     """Returns whether this is the upgrade's version on data that the old one, or a snapshot, has brought to the height. The stand-in also
-    syncs across the height with the new version, which a real node refuses; that counts as a patch."""
+    syncs across the height with the new version, which a real node refuses, and an old one that was not armed runs on; a change is then a patch."""
     reached_at = next((at for at, event in history.events if event == Event.UPGRADE_HEIGHT_REACHED), FOREVER)
     mark = run.marks["application.db"]
     if run.version.software != UPGRADE_NAME or run.at < reached_at or not mark:
         return False
-    is_from_new_version = mark.writer and history.versions[mark.writer].software == UPGRADE_NAME
-    return not is_from_new_version and mark.height + 2 >= history.find_blocks(0, reached_at)[-1].height
+    beyond = mark.height - history.find_blocks(0, reached_at)[-1].height
+    if not mark.writer:
+        return beyond >= -2
+    return history.versions[mark.writer].software != UPGRADE_NAME and abs(beyond) <= 2
 
 
 def has_returned_over_height(history: History, run: Run) -> bool:
