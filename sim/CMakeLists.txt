@@ -201,6 +201,7 @@ add_library(stagger_sim STATIC
     genesis/rows.c
     genesis/synthetic.c
     genesis/table.c
+    genesis/totals.c
     genesis/yaml.c
     model/ante.c
     model/dcl.c

@@ -224,6 +224,7 @@ struct sim_config {
         char who[512];                   /* as in a fault, or names with commas between them */
         char numbers[FAULT_WHO_MAX * 6]; /* the same as in a fault, once the network is known */
         int64_t ms;
+        bool is_repeated; /* the command line has it more than once */
     } late;
     struct config_zones { /* where operators live; what the shares leave is spread evenly */
         uint32_t count;

@@ -210,6 +210,14 @@ bool columns_find_power(const struct table *table, const struct table_hints *hin
     if (hints->power_column && *hints->power_column)
         return find_named_column(table, hints->power_column, column, error);
     uint32_t count = list_candidates(table, best);
+    if (count == 0 && count_columns(table) == 1)
+        return input_fail(error,
+                          "no validator with a voting power is in it, since it has one column, and "
+                          "no numbers there; put a comma, a semicolon or a tab before each power");
+    if (count > 2 && best[0].rank == TITLE_UNKNOWN &&
+        columns_rank_title(table->lines[0].cells) <= TITLE_STAKE && table->count == 1)
+        return input_fail(error, "it has a column for each validator; transpose it, so that each "
+                                 "has a row");
     if (count == 0)
         return input_fail(error,
                           "no validator with a voting power is in it, since no column has numbers "

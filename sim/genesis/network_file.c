@@ -66,17 +66,26 @@ static bool looks_like_validator_list(const char *text)
 
 /* --- parsing the text --- */
 
-/* Returns the text if it is UTF-8. Otherwise frees it and returns a conversion from Latin-1,
- * because spreadsheets still save Windows-1252. Updates *size. */
+/* Returns the text if it is UTF-8. Otherwise frees it and returns a conversion from Windows-1252,
+ * which spreadsheets still save. Updates *size. */
 static char *convert_to_utf8(char *text, size_t *size)
 {
+    static const uint16_t unlike_latin[32] = {
+        0x20AC, 0x81,   0x201A, 0x192,  0x201E, 0x2026, 0x2020, 0x2021, 0x2C6,  0x2030, 0x160,
+        0x2039, 0x152,  0x8D,   0x17D,  0x8F,   0x90,   0x2018, 0x2019, 0x201C, 0x201D, 0x2022,
+        0x2013, 0x2014, 0x2DC,  0x2122, 0x161,  0x203A, 0x153,  0x9D,   0x17E,  0x178};
     if (text_is_utf8(text, *size))
         return text;
-    char *wide = array_new(2, *size), *to = wide;
+    char *wide = array_new(3, *size + 1), *to = wide;
     for (size_t i = 0; i < *size; i++) {
-        unsigned char c = (unsigned char)text[i];
-        if (c >= 0x80)
+        unsigned c = (unsigned char)text[i];
+        c = c >= 0x80 && c < 0xA0 ? unlike_latin[c - 0x80] : c;
+        if (c >= 0x800) {
+            *to++ = (char)(0xE0 | c >> 12);
+            *to++ = (char)(0x80 | (c >> 6 & 0x3F));
+        } else if (c >= 0x80) {
             *to++ = (char)(0xC0 | c >> 6);
+        }
         *to++ = (char)(c < 0x80 ? c : 0x80 | (c & 0x3F));
     }
     *to = '\0';

@@ -36,15 +36,18 @@ struct known_zone {
     int32_t minutes; /* east of UTC */
 };
 
+#define READING_DOUBTS_MAX 8
+
 /* How a network was read, and what else its source shows. It starts as zeros. */
 struct network_reading {
     bool is_genesis, is_table;
-    uint32_t column;         /* of a table: the one with the power, from 1 */
-    char title[64];          /* its title, or the key in a list; can be empty */
-    char decimal_mark;       /* of a table; 0: its powers have no point and no comma */
-    bool mark_is_open;       /* the other mark gives the same shares */
-    uint32_t possible_total; /* the line of a validator with half of the power; 0: none */
-    uint32_t repeats;        /* validators with the name and the power of an earlier one */
+    uint32_t column;   /* of a table: the one with the power, from 1 */
+    char title[64];    /* its title, or the key in a list; can be empty */
+    char decimal_mark; /* of a table; 0: its powers have no point and no comma */
+    bool mark_is_open; /* the other mark gives the same shares */
+    uint32_t repeats;  /* validators with the name and the power of an earlier one */
+    char doubts[READING_DOUBTS_MAX][INPUT_ERROR_MAX]; /* what might have been misread */
+    uint32_t doubt_count;
     struct left_out_row *left_out;
     uint32_t left_out_count, left_out_room;
     struct known_zone *zones;           /* one for each record; NULL: none is known */
@@ -70,6 +73,10 @@ bool network_from_node(const char *url, history_reader *read, struct genesis *ge
 /* Adds a row that is no validator of the set. `why` must be static. */
 void reading_leave_out(struct network_reading *reading, uint32_t line, const char *name,
                        const char *why);
+
+/* Adds a sentence about something that might have been misread, if there is room for it. */
+__attribute__((format(printf, 2, 3))) void reading_add_doubt(struct network_reading *reading,
+                                                             const char *format, ...);
 void reading_clear(struct network_reading *reading);
 
 #endif

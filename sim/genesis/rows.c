@@ -3,7 +3,6 @@
 #include "sim/genesis/rows.h"
 
 #include <ctype.h>
-#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -17,10 +16,8 @@
 #include "sim/base/zone.h"
 
 #define POWER_BOUND 1e40    /* no chain writes more */
-#define SURE_ROWS 5         /* with fewer, a real validator might hold exactly half */
 #define POWER_MOST 1e15     /* of one validator */
 #define POWER_SUM_MOST 1e18 /* of all, which stays below GENESIS_POWER_MAX */
-#define TOTAL "a total"
 
 void rows_normalize_name(const char *name, char plain[ROWS_TITLE_MAX])
 {
@@ -41,6 +38,7 @@ struct validator_row *rows_append(struct validator_rows *rows)
                                                      .jailed = "",
                                                      .active = "",
                                                      .zone = "",
+                                                     .label = "",
                                                      .power_text = ""};
     return &rows->list[rows->count++];
 }
@@ -53,7 +51,7 @@ bool rows_refuse_count(char error[INPUT_ERROR_MAX])
 
 /* --- validators that are not in the set --- */
 
-static bool is_one_of(const char *text, const char *const *words)
+bool rows_is_one_of(const char *text, const char *const *words)
 {
     for (; *words; words++)
         if (strcasecmp(text, *words) == 0)
@@ -61,23 +59,31 @@ static bool is_one_of(const char *text, const char *const *words)
     return false;
 }
 
+/* What databases, and spreadsheets in several languages, write for true and false. */
+static const char *const yes_words[] = {
+    "true",      "t",          "yes",  "y",    "1",      "x", "wahr", "ja", "vrai", "oui",
+    "verdadero", "verdadeiro", "vero", "waar", "ИСТИНА", "✓", "✔",    "✅",  NULL};
+static const char *const no_words[] = {"false", "f",    "no",  "n",     "0",      "falsch",
+                                       "nein",  "faux", "non", "falso", "onwaar", "ЛОЖЬ",
+                                       "✗",     "✘",    "❌",   NULL};
+
 /* Returns the row's status as a number of the Cosmos SDK's enumeration, or -1 if it is not one. */
 static int read_numeric_status(const struct validator_row *row)
 {
     return isdigit((unsigned char)row->status[0]) && !row->status[1] ? row->status[0] - '0' : -1;
 }
 
-/* Returns whether the status has the word, and not after a "not", "non", "never" or "un". */
+/* Returns whether the status has the word, and neither after a "not" nor before a ": no". */
 static bool affirms_word(const char *plain, const char *word)
 {
-    static const char *const denials[] = {"not", "non", "never", "un"};
+    static const char *const denials[] = {"not", "non", "never", "un", "previously"};
     const char *at = strstr(plain, word);
     for (size_t i = 0; at && i < sizeof denials / sizeof *denials; i++) {
         size_t length = strlen(denials[i]);
         if ((size_t)(at - plain) >= length && strncmp(at - length, denials[i], length) == 0)
             return false;
     }
-    return at != NULL;
+    return at && !rows_is_one_of(at, (const char *const[]){"jailedno", "jailedfalse", NULL});
 }
 
 /* Returns why the row's validator is not in the set, or NULL. `bonded` is the highest numeric
@@ -85,14 +91,15 @@ static bool affirms_word(const char *plain, const char *word)
 static const char *explain_inactive(const struct validator_row *row, int bonded)
 {
     static const char *const reasons[][2] = {
-        {"jail", "jailed"},         {"tombstone", "tombstoned"}, {"paused", "paused"},
-        {"inactive", "inactive"},   {"notactive", "inactive"},   {"unbond", "not bonded"},
-        {"notbonded", "not bonded"}};
+        {"jail", "jailed"},          {"tombstone", "tombstoned"}, {"paused", "paused"},
+        {"inactive", "inactive"},    {"notactive", "inactive"},   {"unbond", "not bonded"},
+        {"notbonded", "not bonded"}, {"inaktiv", "inactive"},     {"inactif", "inactive"},
+        {"inactivo", "inactive"},    {"disabled", "inactive"},    {"deactivated", "inactive"}};
     char plain[ROWS_TITLE_MAX];
     rows_normalize_name(row->status, plain);
-    if (is_one_of(row->jailed, (const char *const[]){"true", "yes", "y", "1", "x", "jailed", NULL}))
+    if (rows_is_one_of(row->jailed, yes_words) || strcasecmp(row->jailed, "jailed") == 0)
         return "jailed";
-    if (is_one_of(row->active, (const char *const[]){"false", "no", "n", "0", "inactive", NULL}))
+    if (rows_is_one_of(row->active, no_words) || strcasecmp(row->active, "inactive") == 0)
         return "inactive";
     for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++)
         if (affirms_word(plain, reasons[i][0]))
@@ -128,72 +135,73 @@ static bool leave_out_inactive(struct validator_rows *rows, char error[INPUT_ERR
     return true;
 }
 
-/* --- totals --- */
-
-/* Returns whether the name begins with a word such as "total", which a real validator's name can do
- * too. With `exactly`, the name must be just that word. */
-static bool is_named_like_total(const char *name, bool exactly)
+/* Returns the row's cell about its status that is not understood, or NULL. */
+static const char *find_unknown_state(const struct validator_row *row)
 {
-    static const char *const words[] = {"total", "totals", "grandtotal", "subtotal", "sum",
-                                        "summe", "gesamt", "average",    "median"};
     char plain[ROWS_TITLE_MAX];
-    rows_normalize_name(name, plain);
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if (strncmp(plain, words[i], exactly ? sizeof plain : strlen(words[i])) == 0)
-            return true;
-    return !exactly && strncmp(plain, "all", 3) == 0;
+    bool known = read_numeric_status(row) >= 0 || !row->status[strspn(row->status, "-")];
+    rows_normalize_name(row->status, plain);
+    for (const char *const *word = (const char *const[]){"activ", "aktiv", "actif", "bonded",
+                                                         "jail", "ok", "online", NULL};
+         *word; word++)
+        known |= strstr(plain, *word) != NULL;
+    if (!known)
+        return row->status;
+    known = !row->jailed[strspn(row->jailed, "-")] || rows_is_one_of(row->jailed, no_words) ||
+            strcasecmp(row->jailed, "not jailed") == 0;
+    return known ? NULL : row->jailed;
 }
 
-/* The powers of the rows that count, and of all that have one but are no totals. */
-struct power_sums {
-    double active, all;
-    uint32_t count, last;
-};
-
-static struct power_sums sum_powers(const struct validator_rows *rows)
+/* Adds a doubt about the first row of a table that counts although its status is not understood. */
+static void doubt_unknown_states(const struct validator_rows *rows, struct network_reading *reading)
 {
-    struct power_sums sums = {.count = 0};
-    for (uint32_t i = 0; i < rows->count; i++) {
-        const struct validator_row *row = &rows->list[i];
-        if (row->power > 0 && (!row->left_out || strcmp(row->left_out, TOTAL) != 0))
-            sums.all += row->power;
-        if (row->left_out)
+    char quoted[INPUT_QUOTE_MAX];
+    for (const struct validator_row *row = rows->list; row < rows->list + rows->count; row++) {
+        const char *state = row->left_out || !row->line ? NULL : find_unknown_state(row);
+        if (!state)
             continue;
-        sums.active += row->power;
-        sums.count++;
-        sums.last = i;
+        reading_add_doubt(reading,
+                          "'%s' in line %u is no known status, so such rows count as validators; "
+                          "remove those that are not in the set",
+                          input_quote(state, quoted), row->line);
+        return;
     }
-    return sums;
 }
 
-/* Returns whether the power is that of all other rows together, to this share. */
-static bool equals_all_others(double power, const struct power_sums *sums, double slack)
-{
-    return fabs(sums->active - 2 * power) < slack * power ||
-           fabs(sums->all - 2 * power) < slack * power;
-}
+/* --- units --- */
 
-/* Leaves out the rows of a table that are called "Total", and the one whose power is that of all
- * others together, if its name or its place suggests a total too. */
-static void leave_out_totals(struct validator_rows *rows)
+/* Fails if two powers have different words after them, such as ATOM and uatom. If only some have a
+ * word, that is a doubt. */
+static bool check_unit_words(const struct validator_rows *rows, struct network_reading *reading,
+                             char error[INPUT_ERROR_MAX])
 {
-    for (struct validator_row *row = rows->list; row < rows->list + rows->count; row++)
-        if (!row->left_out && row->line && rows->count > 1 && is_named_like_total(row->name, true))
-            row->left_out = TOTAL;
-    struct power_sums sums = sum_powers(rows);
-    for (uint32_t i = 0; i < rows->count; i++) {
-        struct validator_row *row = &rows->list[i];
-        bool has_names = *rows->list[0].name || *rows->list[sums.last].name;
-        bool suspect =
-            is_named_like_total(row->name, false) || (!*row->name && (has_names || i == sums.last));
-        bool is_total = suspect ? sums.count > 2 && equals_all_others(row->power, &sums, 0.005)
-                                : i == sums.last && sums.count > SURE_ROWS &&
-                                      equals_all_others(row->power, &sums, 1e-9);
-        if (!row->left_out && is_total) {
-            row->left_out = TOTAL;
-            return;
+    char first[NUMBERS_UNIT_MAX] = "", unit[NUMBERS_UNIT_MAX], a[INPUT_QUOTE_MAX],
+         b[INPUT_QUOTE_MAX];
+    const struct validator_row *with = NULL, *without = NULL;
+    for (const struct validator_row *row = rows->list; row < rows->list + rows->count; row++) {
+        if (row->left_out || !row->line)
+            continue;
+        numbers_copy_unit(row->power_text, unit);
+        if (!*unit) {
+            without = row;
+        } else if (!with) {
+            with = row;
+            memcpy(first, unit, strlen(unit) + 1);
+        } else if (strcmp(first, unit) != 0) {
+            return input_fail(error,
+                              "'%s' in line %u and '%s' in line %u have different units; write all "
+                              "powers alike",
+                              input_quote(with->power_text, a), with->line,
+                              input_quote(row->power_text, b), row->line);
         }
     }
+    if (with && without)
+        reading_add_doubt(reading,
+                          "'%s' in line %u and '%s' in line %u are read as the same unit; if they "
+                          "are not, write all powers alike",
+                          input_quote(with->power_text, a), with->line,
+                          input_quote(without->power_text, b), without->line);
+    return true;
 }
 
 /* Fails if some powers are percentages and others are not. */
@@ -294,8 +302,6 @@ static void add_records(const struct validator_rows *rows, const struct power_su
         if (!*record->moniker)
             (void)snprintf(record->moniker, GENESIS_MONIKER_MAX, "validator %u", v);
         read_zone(row, v, sums->count, reading);
-        if (row->line && sums->count > SURE_ROWS && equals_all_others(row->power, sums, 0.005))
-            reading->possible_total = row->line;
     }
 }
 
@@ -336,15 +342,17 @@ bool rows_build_network(struct validator_rows *rows, struct genesis *genesis,
     if (rows->count && !leave_out_inactive(rows, error))
         return false;
     if (rows->count)
-        leave_out_totals(rows);
-    struct power_sums sums = sum_powers(rows);
+        totals_leave_out(rows);
+    struct power_sums sums = totals_sum_powers(rows);
     if (sums.count == 0)
         return input_fail(
             error,
             "no validator with a voting power is in it; a genesis, an answer of /validators or "
             "`query staking validators`, or a table with a column 'power' expected");
-    if (!check_one_unit(rows, error))
+    if (!check_one_unit(rows, error) || !check_unit_words(rows, reading, error))
         return false;
+    doubt_unknown_states(rows, reading);
+    totals_add_doubts(rows, reading);
     *genesis = (struct genesis){.initial_height = 1,
                                 .plain = true,
                                 .chain_id = "network",

@@ -5,6 +5,7 @@
  *                                +--> struct validator_rows --> rows.c --> genesis, reading
  *     a table ----> table.c -----+
  *                     columns.c  chooses its columns, numbers.c reads what people write
+ *                     totals.c   finds the rows that only add up others
  */
 #ifndef STAGGER_SIM_ROWS_H
 #define STAGGER_SIM_ROWS_H
@@ -25,6 +26,7 @@
 struct validator_row {
     uint32_t line; /* of a table; 0: it is from a list */
     const char *name, *address, *key, *status, *jailed, *active, *zone;
+    const char *label; /* the first cell of its line that is not empty */
     const char *power_text;
     double power;         /* below 0: its cell has no valid number */
     const char *left_out; /* why it is no validator, if that is known already; or NULL */
@@ -33,8 +35,9 @@ struct validator_row {
 struct validator_rows {
     struct validator_row *list; /* owned */
     uint32_t count, room;
-    bool is_kira;   /* every validator has the power 1 */
-    bool is_staked; /* the powers are the Cosmos SDK's tokens */
+    bool is_kira;    /* every validator has the power 1 */
+    bool is_staked;  /* the powers are the Cosmos SDK's tokens */
+    bool is_percent; /* the title of the powers has a percent sign */
 };
 
 /* --- rows.c --- */
@@ -56,6 +59,25 @@ void rows_guess_chain_kind(struct genesis *genesis);
 
 /* Copies only the letters of a name, in lower case: "Voting Power (%)" becomes "votingpower". */
 void rows_normalize_name(const char *name, char plain[ROWS_TITLE_MAX]);
+
+/* Returns whether the text is one of the words in the NULL-terminated list, in any letter case. */
+bool rows_is_one_of(const char *text, const char *const *words);
+
+/* --- totals.c --- */
+
+/* The powers of the rows that count, and of all that have one but are no totals. */
+struct power_sums {
+    double active, all;
+    uint32_t count, last;
+};
+
+struct power_sums totals_sum_powers(const struct validator_rows *rows);
+
+/* Leaves out the rows that are totals, subtotals or statistics of the others. */
+void totals_leave_out(struct validator_rows *rows);
+
+/* Adds doubts about rows that count and might be totals, and about shares that are not the whole. */
+void totals_add_doubts(const struct validator_rows *rows, struct network_reading *reading);
 
 /* --- answers.c, yaml.c --- */
 
@@ -115,6 +137,10 @@ double numbers_parse(const char *text, char mark);
 
 /* Returns '.' or ',' if only that can be the decimal mark of this number, or one of the above. */
 char numbers_infer_mark(const char *text);
+
+/* Copies the word that follows the number and its suffix, in lower case: "atom" of "1.2M ATOM". */
+#define NUMBERS_UNIT_MAX 24
+void numbers_copy_unit(const char *text, char unit[NUMBERS_UNIT_MAX]);
 
 /* Returns whether the number at the start of the cell is followed by a percent sign. */
 bool numbers_is_percent(const char *text);

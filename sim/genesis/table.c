@@ -79,27 +79,81 @@ static uint32_t count_filled_cells(const struct table_line *line)
     return filled;
 }
 
-/* Returns the first of the known separators that occurs in most lines, or ONE_COLUMN. If wide gaps
- * separate the columns, as in a terminal, it puts a tab into each gap and returns a tab. */
+/* Returns whether, after any separator between `at` and `end`, a digit comes before a letter. */
+static bool precedes_number(const char *at, const char *end, const char *separator)
+{
+    while ((at = memmem(at, (size_t)(end - at), separator, strlen(separator))) != NULL) {
+        while (at < end && !isalnum((unsigned char)*at))
+            at++;
+        if (at < end && isdigit((unsigned char)*at))
+            return true;
+    }
+    return false;
+}
+
+/* What the first lines show about one separator. */
+struct separator_use {
+    uint32_t lines, with;
+    uint32_t before_number; /* lines in which a number follows it */
+};
+
+static struct separator_use survey_separator(const char *text, const char *separator)
+{
+    struct separator_use use = {0, 0, 0};
+    for (const char *line = text; *line && use.lines < SAMPLE_LINES;) {
+        const char *end = line + strcspn(line, "\n");
+        use.lines += line + strspn(line, "-+=") < end;
+        use.with += memmem(line, (size_t)(end - line), separator, strlen(separator)) != NULL;
+        use.before_number += precedes_number(line, end, separator);
+        line = end + (*end == '\n');
+    }
+    return use;
+}
+
+/* Returns the first of the known separators that occurs in most lines, or ONE_COLUMN. One that is
+ * never before a number yields to a more frequent one, since it is part of names like "A | B". If
+ * wide gaps separate the columns, as in a terminal, it puts a tab into each gap and returns a tab. */
 static char detect_separator(char *text)
 {
     static const char *const separators[] = {"\t", ";", "|", ",", "  "};
+    const char *best = NULL;
+    struct separator_use best_use = {0, 0, 0};
     for (size_t i = 0; i < sizeof separators / sizeof *separators; i++) {
-        const char *s = separators[i];
-        uint32_t with = 0, lines = 0;
-        for (const char *line = text; *line && lines < SAMPLE_LINES;) {
-            size_t length = strcspn(line, "\n");
-            lines += length > 0;
-            with += memmem(line, length, s, strlen(s)) != NULL;
-            line += length + (line[length] == '\n');
+        struct separator_use use = survey_separator(text, separators[i]);
+        if (2 * use.with > use.lines && use.with > best_use.with && !best_use.before_number &&
+            (!best || use.before_number)) {
+            best = separators[i];
+            best_use = use;
         }
-        if (2 * with <= lines)
-            continue;
-        for (char *at = text; s[1] && (at = strstr(at, s)); at += strspn(at, "\t "))
-            *at = '\t';
-        return s[1] ? '\t' : *s;
     }
-    return ONE_COLUMN;
+    if (!best)
+        return ONE_COLUMN;
+    for (char *at = text; best[1] && (at = strstr(at, best)); at += strspn(at, "\t "))
+        *at = '\t';
+    return best[1] ? '\t' : *best;
+}
+
+/* Replaces full-width digits, points and percent signs, and the lines of a drawn frame, with their
+ * counterparts in ASCII. */
+static void simplify_characters(char *text)
+{
+    char *to = text;
+    for (const char *from = text; *from; from++) {
+        const unsigned char *c = (const unsigned char *)from;
+        bool is_wide = c[0] == 0xEF && c[1] == 0xBC &&
+                       (c[2] == 0x85 || c[2] == 0x8E || (c[2] >= 0x90 && c[2] <= 0x99));
+        bool is_frame = c[0] == 0xE2 && (c[1] == 0x94 || c[1] == 0x95) && c[2];
+        char plain = *from;
+        if (is_wide)
+            plain = (char)(c[2] - 0x60);
+        else if (is_frame && c[1] == 0x94)
+            plain = c[2] == 0x82 || c[2] == 0x83 ? '|' : '-';
+        else if (is_frame)
+            plain = c[2] == 0x91 ? '|' : '-';
+        from += is_wide || is_frame ? 2 : 0;
+        *to++ = plain;
+    }
+    *to = '\0';
 }
 
 /* Splits the text into the lines that are not blank. The caller frees *lines in any case. */
@@ -196,15 +250,28 @@ static uint32_t find_column(const struct table *table, const char *const *names)
     return NO_COLUMN;
 }
 
-/* Returns the column with the validators' names: by its title, or else the first with words. */
-static uint32_t find_name_column(const struct table *table, uint32_t power, uint32_t status)
+/* Returns whether most of the first cells in the column are words. */
+static bool holds_words(const struct table *table, uint32_t column)
+{
+    uint32_t words = 0, lines = table->count < SAMPLE_LINES ? table->count : SAMPLE_LINES;
+    for (uint32_t i = 0; i < lines; i++) {
+        const char *cell = table_get_cell(&table->lines[i], column);
+        words += *cell && numbers_parse(cell, '.') < 0;
+    }
+    return 2 * words >= lines;
+}
+
+/* Returns the column with the validators' names: by its title, or else the first with words that is
+ * none of the `count` columns in `taken`. */
+static uint32_t find_name_column(const struct table *table, const uint32_t *taken, size_t count)
 {
     uint32_t column = find_column(table, (const char *const[]){"moniker", "name", "validator",
                                                                "validatorname", "operator", NULL});
     for (uint32_t c = 0; column == NO_COLUMN && c < table->lines[0].count; c++) {
-        const char *cell = table_get_cell(&table->lines[0], c);
-        if (c != power && c != status && *cell && numbers_parse(cell, '.') < 0)
-            column = c;
+        bool is_taken = false;
+        for (size_t i = 0; i < count; i++)
+            is_taken |= taken[i] == c;
+        column = !is_taken && holds_words(table, c) ? c : NO_COLUMN;
     }
     return column;
 }
@@ -233,14 +300,21 @@ static bool check_cell_count(const struct table *table, const struct table_line 
 static void add_rows(const struct table *table, uint32_t power, char mark,
                      struct validator_rows *rows)
 {
-    uint32_t status = find_column(table, (const char *const[]){"status", "state", NULL});
-    uint32_t jailed = find_column(table, (const char *const[]){"jailed", "isjailed", NULL});
-    uint32_t active = find_column(table, (const char *const[]){"active", "isactive", NULL});
+    uint32_t status =
+        find_column(table, (const char *const[]){"status", "state", "validatorstatus", "bondstatus",
+                                                 "bondingstatus", "stakingstatus", NULL});
+    uint32_t jailed =
+        find_column(table, (const char *const[]){"jailed", "isjailed", "jail", "injail",
+                                                 "jailstatus", "jailedstatus", NULL});
+    uint32_t active =
+        find_column(table, (const char *const[]){"active", "isactive", "activeset", "inset",
+                                                 "bonded", "isbonded", NULL});
     uint32_t address =
         find_column(table, (const char *const[]){"address", "consensusaddress", NULL});
     uint32_t zone = find_column(
         table, (const char *const[]){"timezone", "tz", "utcoffset", "utc", "zone", NULL});
-    uint32_t name = find_name_column(table, power, status);
+    const uint32_t taken[] = {power, status, jailed, active, zone};
+    uint32_t name = find_name_column(table, taken, sizeof taken / sizeof *taken);
     const char *title = table_get_cell(table->titles, power);
     for (const struct table_line *line = table->lines; line < table->lines + table->count; line++) {
         struct validator_row *row = rows_append(rows);
@@ -249,16 +323,46 @@ static void add_rows(const struct table *table, uint32_t power, char mark,
         row->address = table_get_cell(line, address);
         row->status = table_get_cell(line, status);
         row->jailed = table_get_cell(line, jailed);
-        row->active = table_get_cell(line, active);
+        row->active = table_get_cell(line, active == power ? NO_COLUMN : active);
         row->zone = table_get_cell(line, zone);
         row->power_text = table_get_cell(line, power);
         row->power = numbers_parse(row->power_text, mark);
+        for (row->label = line->cells; !*row->label;) /* no line is blank */
+            row->label++;
+        if (strncmp(line->cells, "# ", 2) == 0 && !isdigit((unsigned char)line->cells[2]))
+            row->left_out = "a comment";
         if (*title && strcmp(row->power_text, title) == 0)
             row->left_out = "the titles again";
         if (!*row->name && row->power < 0)
             row->name = line->cells;
     }
     rows->is_staked = strcmp(title, "tokens") == 0;
+    rows->is_percent = strchr(title, '%') != NULL;
+}
+
+/* Adds a doubt about the first line whose power might be a different cell: it lacks a cell, which
+ * could be one before the power, or two stray quotation marks have made one name of several rows. */
+static void doubt_shifted_cells(const struct table *table, uint32_t power,
+                                const struct validator_rows *rows, struct network_reading *reading)
+{
+    char quoted[INPUT_QUOTE_MAX];
+    uint32_t full = 0, cells = table->titles ? table->titles->count : table->lines[0].count;
+    for (uint32_t i = 0; i < table->count; i++)
+        full += table->lines[i].count >= cells;
+    for (uint32_t i = 0; i < table->count; i++) {
+        const struct validator_row *row = &rows->list[i];
+        const char *wrap = strchr(row->name, '\n');
+        bool is_short = table->lines[i].count < cells && 2 * full > table->count && power > 1;
+        bool is_joined = wrap && wrap > row->name && isdigit((unsigned char)wrap[-1]);
+        if (row->power <= 0 || !(is_short || is_joined))
+            continue;
+        reading_add_doubt(reading, "line %u has %s; check that its power is '%s'", row->line,
+                          is_joined
+                              ? "quotation marks around several lines, which count as one validator"
+                              : "fewer cells than the others",
+                          input_quote(row->power_text, quoted));
+        return;
+    }
 }
 
 /* Notes which column has the power, and the lines above the titles. */
@@ -271,6 +375,8 @@ static void describe_table(const struct table *table, const struct table_line *f
     (void)snprintf(reading->title, sizeof reading->title, "%s", title);
     for (const struct table_line *line = first; table->titles && line < table->titles; line++)
         reading_leave_out(reading, line->number, line->cells, "above the titles");
+    if (table->titles && !*title)
+        reading_leave_out(reading, table->titles->number, table->titles->cells, "taken for titles");
 }
 
 static bool read_lines(const struct table_line *lines, uint32_t count,
@@ -293,6 +399,7 @@ static bool read_lines(const struct table_line *lines, uint32_t count,
             reading->decimal_mark = mark;
     describe_table(&table, lines, column, reading);
     add_rows(&table, column, mark, rows);
+    doubt_shifted_cells(&table, column, rows, reading);
     return true;
 }
 
@@ -301,6 +408,7 @@ bool rows_read_table(char *text, const struct table_hints *hints, struct validat
 {
     struct table_line *lines = NULL;
     uint32_t count = 0;
+    simplify_characters(text);
     bool good = split_lines(text, &lines, &count, error) &&
                 (count == 0 || read_lines(lines, count, hints, rows, reading, error));
     free(lines);

@@ -101,11 +101,8 @@ static void add_doubts(const struct sim_config *c, const struct genesis *g,
                   "the chain is halted now, or this node is cut off: it has had no block for %s. "
                   "This simulates the network as it was before, and does not show who is down now",
                   words_duration(time, reading->halted_ms));
-    if (reading->possible_total)
-        sheet_add(notes,
-                  "line %" PRIu32 " has as much power as all others together, and counts as a "
-                  "validator; if it is a total, name it Total",
-                  reading->possible_total);
+    for (uint32_t i = 0; i < reading->doubt_count; i++)
+        sheet_add(notes, "%s", reading->doubts[i]);
     if (reading->repeats)
         sheet_add(notes,
                   "rows with the name and the power of an earlier one: %" PRIu32
@@ -117,7 +114,9 @@ static void add_doubts(const struct sim_config *c, const struct genesis *g,
                   ", such as '%s'; write them like UTC+1",
                   reading->unknown_zones, reading->unknown_zone);
     if (c->quiet && reading->left_out_count)
-        sheet_add(notes, "rows that are left out: %" PRIu32 "; without --quiet they are listed",
+        sheet_add(notes,
+                  "rows that are left out: %" PRIu32
+                  "; the rows, the page and a run without --quiet list them",
                   reading->left_out_count);
     if (c->takes_pauses)
         sheet_add(notes, "this looks like a Cosmos chain, but is played by KIRA's rules, since the "
@@ -127,9 +126,26 @@ static void add_doubts(const struct sim_config *c, const struct genesis *g,
         sheet_add(notes, "--chain: the genesis is of a different kind of chain");
 }
 
+/* Adds the notes on options that do less than they ask for. */
+static void add_option_doubts(const struct sim_config *c, struct sheet *notes)
+{
+    bool no_agents =
+        c->agents >= 0 ? c->agents == 0 : config_part(c->no_agent, c->members) == c->members;
+    if (c->late.is_repeated && !c->vary[0].key[0])
+        sheet_add(notes, "--late: only the last one counts; name several validators as in A,B:2h");
+    if (c->lost > c->members)
+        sheet_add(notes, "--lost: there are only %" PRIu32 " validators, and all are lost",
+                  c->members);
+    if (no_agents && !c->upgrade.kind && !config_given(c, "people") && !c->vary[0].key[0])
+        sheet_add(
+            notes,
+            "nobody restarts, since no validator has an agent; --people says when operators do it by hand");
+}
+
 void describe_network(const struct sim_config *c, const struct genesis *g,
                       const struct network_reading *reading, struct basis *basis)
 {
+    add_option_doubts(c, &basis->notes);
     if (!c->genesis[0] && !c->node[0])
         return;
     bool *listed = array_new(reading->left_out_count, sizeof *listed);
