@@ -310,7 +310,8 @@ static const struct entry table[] = {
      .kind = VALUE_WHOLE, FIELD(runs), .low = 1, .high = SEEDS_MAX},
     {.key = {"vary", "KEY=A,B,C", "no-agent=0,20%,40%", SECTION_RUN, PAIR_NONE, true,
              "repeat the runs for each of these values; passed twice, for each pair of values; "
-             "without --runs, 100 to 400 runs each"},
+             "without --runs, 100 to 400 runs each; put semicolons between values that contain "
+             "commas"},
      .kind = KIND_OTHER, .set = config_set_vary, .expected = "KEY=VALUE,VALUE,... with a key of this list"},
     {.key = {"shard", "I/N", "1/8", SECTION_RUN, PAIR_NONE, true,
              "run only every N-th of these seeds, starting with the I-th; --merge combines the"

@@ -303,7 +303,7 @@ static void print_jailed(FILE *out, const struct replay_job *job)
     for (uint32_t i = 0; i < job->row_count; i++) {
         if (job->rows[i].jail.count == 0)
             continue;
-        jail_describe(&job->rows[i].jail, &sentences);
+        jail_describe(&job->rows[i].jail, false, &sentences);
         int at = fprintf(out, "%s: ", job->rows[i].strategy);
         words_wrap(out, sentences.cells[sentences.count - 1], at, 2);
     }

@@ -264,10 +264,11 @@ void answer_add_figures(struct answer *answer, const struct summary *s)
 
 void answer_explain_words(struct answer *answer)
 {
-    bool cut_short = false, never = false, lists_cut = false;
+    bool cut_short = false, never = false, lists_cut = false, jails_open = false;
     for (uint32_t i = 0; i < answer->count; i++) {
         const struct summary *s = &answer->summaries[i];
         cut_short |= s->cut_short > 0;
+        jails_open |= s->cut_short > 0 && s->spreads[SPREAD_JAILED].count > 0;
         lists_cut |= s->jail_lists_cut > 0;
         never |= !s->cut_short && s->finished < s->runs;
     }
@@ -276,6 +277,9 @@ void answer_explain_words(struct answer *answer)
                   "A run names at most %d jailed validators, so the list of names is cut and its "
                   "counts are lower bounds.",
                   JAILED_NAMED_MAX);
+    if (jails_open)
+        sheet_add(&answer->remarks,
+                  "Validators count as jailed only until the simulation ends; more could follow.");
     if (never)
         sheet_add(&answer->remarks,
                   "A run that does not finish has no duration, and counts as \"never\".");

@@ -113,7 +113,7 @@ void jail_fill_result(const struct jail_watch *watch, const struct genesis_recor
     jail->power = (uint32_t)(1000 * jailed / total + 0.5);
 }
 
-void jail_describe(const struct report_jail *jail, struct sheet *sentences)
+void jail_describe(const struct report_jail *jail, bool cut_short, struct sheet *sentences)
 {
     char names[JAILED_NAMED_MAX * (GENESIS_MONIKER_MAX + 2) + 100] = "", share[WORDS_MAX];
     size_t used = 0;
@@ -121,7 +121,8 @@ void jail_describe(const struct report_jail *jail, struct sheet *sentences)
     if (!jail->known)
         return;
     if (jail->count == 0) {
-        sheet_add(sentences, "No validator would be jailed.");
+        sheet_add(sentences, "No validator would be jailed%s.",
+                  cut_short ? " before the simulation ends; a later --until shows more" : "");
         return;
     }
     for (uint32_t i = 0; i < jail->named_count; i++)
@@ -132,6 +133,7 @@ void jail_describe(const struct report_jail *jail, struct sheet *sentences)
     if (jail->by_chance)
         (void)snprintf(names + used, sizeof names - used, "%s%" PRIu32 " drawn by chance",
                        used ? ", and " : "", jail->by_chance);
-    sheet_add(sentences, "Would be jailed, with %s of the voting power: %s.",
-              report_weight(share, true, jail->power), names);
+    sheet_add(sentences, "Would be jailed, with %s of the voting power: %s.%s",
+              report_weight(share, true, jail->power), names,
+              cut_short ? " More could follow after the simulation ends." : "");
 }

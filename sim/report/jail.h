@@ -28,7 +28,8 @@ void jail_note_lost(struct jail_watch *watch, uint32_t validator);
 void jail_fill_result(const struct jail_watch *watch, const struct genesis_record *records,
                       const bool *singled_out, struct report_jail *jail);
 
-/* Appends a sentence about the jailed validators of one run, if the chain's rule is known. */
-void jail_describe(const struct report_jail *jail, struct sheet *sentences);
+/* Appends a sentence about the jailed validators of one run, if the chain's rule is known.
+ * `cut_short` says that the simulation ended while more blocks could be missed. */
+void jail_describe(const struct report_jail *jail, bool cut_short, struct sheet *sentences);
 
 #endif

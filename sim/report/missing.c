@@ -31,6 +31,8 @@ const struct report_reason report_reasons[WHY_COUNT] = {
     [WHY_UNHEARD] = {"that receive no gossip", "check their network"},
     [WHY_WAITS] = {"that are waiting for the others", "nothing: the others have to come first"},
     [WHY_LIES] = {"that lie", "none"},
+    [WHY_LATE] = {"whose operators are late", "reach the operators"},
+    [WHY_UNDER_WAY] = {"on which the upgrade is still under way", "wait"},
 };
 
 const char *report_missing(const struct report_upgrade *upgrade, char text[REPORT_MISSING_MAX])

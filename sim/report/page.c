@@ -52,7 +52,7 @@ static void write_result_rows(FILE *out, const struct report *r)
         write_seconds(out, report_get_shown_halt_s(&r->rows[i]));
     }
     struct sheet jail = {.count = 0};
-    jail_describe(&r->rows[0].jail, &jail);
+    jail_describe(&r->rows[0].jail, r->rows[0].cut_short && !r->real, &jail);
     fputs("],\"jail\":", out);
     sheet_write_json(out, &jail);
     sheet_clear(&jail);

@@ -55,6 +55,8 @@ enum report_why {
     WHY_UNHEARD,
     WHY_WAITS,
     WHY_LIES,
+    WHY_LATE,
+    WHY_UNDER_WAY,
     WHY_COUNT,
 };
 

@@ -74,7 +74,8 @@ static const char *explain_missing(const struct report_upgrade *u)
         [WHY_SPLIT] = "some compute a different state",
         [WHY_BARRED] = "some have signed these heights before",
         [WHY_UNHEARD] = "some receive no gossip",
-        [WHY_WAITS] = "some are waiting for the others"};
+        [WHY_WAITS] = "some are waiting for the others",
+        [WHY_UNDER_WAY] = "the upgrade is still under way on some hosts"};
     int most = WHY_BY_HAND;
     for (int why = most; why < WHY_COUNT; why++)
         most = reasons[why] && u->missing[why] > u->missing[most] ? why : most;

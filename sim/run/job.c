@@ -119,7 +119,7 @@ static void print_rows(FILE *out, const struct job *job)
                   "Nobody can take a turn: the floor leaves no room among %" PRIu32
                   " members. The rule needs 4 or more; lower the floor or add validators.",
                   row->members);
-    jail_describe(&row->jail, &sentences);
+    jail_describe(&row->jail, row->cut_short, &sentences);
     sheet_add(&sentences, "This is one run; --runs 100 shows how likely its result is.");
     fputc('\n', out);
     sheet_print_lines(out, &sentences);

@@ -4,6 +4,7 @@
 #include "sim/run/operators.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -56,6 +57,12 @@ static bool refuse_name(const char *option, const char *name, const struct genes
         input_nearest_offer(&nearest, r->moniker);
         containing = !containing && *name && strcasestr(r->moniker, name) ? r->moniker : containing;
     }
+    const char *colon = strrchr(name, ':');
+    if (colon && isdigit((unsigned char)colon[1]) && strcmp(option, "late") == 0)
+        return input_fail(
+            error,
+            "--late: no validator in the set is called '%s'; all are late by one time, as in A,B:2h, and --vary late=A:1h,B:2h compares them",
+            quoted);
     const char *like = containing ? containing : nearest.best;
     char shown[GENESIS_MONIKER_MAX];
     if (like)
@@ -86,6 +93,20 @@ static bool find_by_name(const char *option, const char *name, const struct gene
                       option, count, input_quote(name, quoted), address);
 }
 
+/* Fails if --late names a rank, such as "20th" or "top12", that the set does not have. */
+static bool check_late_rank(const struct sim_config *config, char error[CONFIG_ERROR_MAX])
+{
+    const char *who = config->late.who;
+    bool top = strncmp(who, "top", 3) == 0;
+    char *end;
+    unsigned long rank = strtoul(who + (top ? 3 : 0), &end, 10);
+    if (rank <= config->members || !(top || isalpha((unsigned char)*end)))
+        return true;
+    return input_fail(error,
+                      "--late: there is no '%.20s' among %" PRIu32 " validators; pass a lower rank",
+                      who, config->members);
+}
+
 /* Writes the validators of --late as a fault names them. A name can contain commas itself. */
 static bool resolve_late_names(struct sim_config *config, const struct genesis *genesis,
                                const struct network_reading *reading, char error[CONFIG_ERROR_MAX])
@@ -96,7 +117,8 @@ static bool resolve_late_names(struct sim_config *config, const struct genesis *
     memcpy(names, config->late.who, sizeof names);
     if (config_who_is_good(names)) {
         (void)snprintf(numbers, room, "%.*s", (int)room - 1, names);
-        return config_check_late(config, genesis->record_count, error);
+        return config_check_late(config, genesis->record_count, error) &&
+               check_late_rank(config, error);
     }
     const char *between = count_named(genesis, names, false, &v) ? "" : ",";
     for (char *name = strtok_r(names, between, &rest); name;

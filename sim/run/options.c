@@ -102,6 +102,7 @@ static bool key_read(struct sim_config *config, const struct config_key *key, co
         if (config->given[i] && other != key && config_excludes(other, key))
             return input_fail(error, "--%s and --%s exclude each other; pass one of them",
                               other->name, key->name);
+    config->late.is_repeated |= strcmp(key->name, "late") == 0 && config_given(config, "late");
     snprintf(where, sizeof where, "--%s", key->name);
     return config_set(config, where, key->name, value ? value : "", error);
 }

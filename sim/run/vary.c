@@ -68,6 +68,23 @@ static bool check_options(const struct sim_config *c, char error[CONFIG_ERROR_MA
 
 /* --- one cell --- */
 
+/* Adds to the error of a value how to write those that contain commas, if it might be part of one. */
+static void advise_semicolons(const struct grid *grid)
+{
+    static const char *const with_commas[] = {"late", "zones", "slashing", "ramp", "hostile-kinds"};
+    char *error = grid->job->error;
+    for (const struct config_vary *v = grid->job->config.vary; v < grid->job->config.vary + 2;
+         v++) {
+        bool can_have = strstr(v->values, "lognormal:") || strstr(v->values, "list:");
+        for (size_t i = 0; i < sizeof with_commas / sizeof *with_commas; i++)
+            can_have |= strcmp(v->key, with_commas[i]) == 0;
+        if (!can_have || strchr(v->values, ';') || strncmp(error + 2, v->key, strlen(v->key)) != 0)
+            continue;
+        (void)snprintf(error + strlen(error), CONFIG_ERROR_MAX - strlen(error),
+                       "; in --vary, put semicolons between values that contain commas");
+    }
+}
+
 /* Reads the options of cell number i into a new job, and chooses its network. Returns NULL with the
  * error in the grid's job. */
 static struct job *create_cell(struct grid *grid, uint32_t i)
@@ -85,6 +102,8 @@ static struct job *create_cell(struct grid *grid, uint32_t i)
     char **words = sim_job_extend_arguments(grid->argc, grid->argv, more, count);
     bool good = options_read(c, grid->argc + count, words, &action, grid->job->error);
     free(words);
+    if (!good)
+        advise_semicolons(grid);
     for (int a = 0; a < count; a++)
         (void)snprintf(c->varied[a], sizeof c->varied[a], "%.*s", VARIED_MAX - 1, options[a] + 2);
     c->compare = false;
@@ -146,6 +165,18 @@ static void merge_assumptions(struct grid *grid, const struct basis *basis)
     }
 }
 
+/* Appends the sentences that the sheet does not have yet. Cells can differ in their network. */
+static void append_new_sentences(struct sheet *sheet, const struct sheet *more)
+{
+    for (uint32_t i = 0; i < more->count; i++) {
+        uint32_t k = 0;
+        while (k < sheet->count && strcmp(sheet->cells[k], more->cells[i]) != 0)
+            k++;
+        if (k == sheet->count)
+            sheet_add(sheet, "%s", more->cells[i]);
+    }
+}
+
 /* Checks cell number i, and adds what it shows to what is known about the grid. */
 static bool survey_cell(struct grid *grid, uint32_t i)
 {
@@ -159,11 +190,10 @@ static bool survey_cell(struct grid *grid, uint32_t i)
         grid->idle[k] = i == 0 || grid->idle[k] ? idle[k] : NULL;
         grid->refused[k] = i == 0 || grid->refused[k] ? wrong : NULL;
     }
-    if (i == 0) {
-        sheet_append(&job->basis.network, &cell->basis.network);
-        sheet_append(&job->basis.notes, &cell->basis.notes);
+    append_new_sentences(&job->basis.network, &cell->basis.network);
+    append_new_sentences(&job->basis.notes, &cell->basis.notes);
+    if (i == 0)
         memcpy(job->genesis.chain_id, cell->genesis.chain_id, sizeof job->genesis.chain_id);
-    }
     merge_assumptions(grid, &cell->basis);
     memcpy(grid->cells[i].vary, cell->config.varied, sizeof grid->cells[i].vary);
     sim_job_destroy(cell);

@@ -195,6 +195,16 @@ static enum report_why find_host_trouble(const struct network *net, uint32_t hos
     return WHY_COUNT;
 }
 
+/* Returns whether a sleeping operator would keep an agent waiting too: with --late, or on a Cosmos
+ * chain. */
+static bool is_late_anyway(const struct network *net, const struct network_host *host)
+{
+    bool wakes = host->trouble_until_ms[TROUBLE_ASLEEP] != NEVER_MS;
+    if (network_is_cosmos_chain(net))
+        return wakes || host->wants_agent;
+    return wakes && net->config->late.numbers[0];
+}
+
 /* Returns the reason, for the report, why this host has not finished on `chain`, which can be
  * NULL. */
 static enum report_why explain_missing_host(const struct network *net, uint32_t host_id,
@@ -202,12 +212,14 @@ static enum report_why explain_missing_host(const struct network *net, uint32_t 
 {
     const struct network_host *host = &net->hosts[host_id];
     const struct gossip_group *c = &net->groups[host->group];
+    /* the agents of a Cosmos chain are played like people who act at once */
+    bool has_agent = host->wants_agent && net->config->strategy == STRATEGY_DRAW;
     if (host->lost || host->host_down)
         return WHY_LOST;
     if (host->role == HOST_LIAR)
         return WHY_LIES;
     if (host->role == HOST_BY_HAND && network_has_trouble(net, host_id, TROUBLE_ASLEEP))
-        return WHY_ASLEEP;
+        return is_late_anyway(net, host) ? WHY_LATE : WHY_ASLEEP;
     if (find_host_trouble(net, host_id) != WHY_COUNT)
         return find_host_trouble(net, host_id);
     if (chain && host->data_attempt == chain->attempt && host->branch != chain->branch)
@@ -216,7 +228,7 @@ static enum report_why explain_missing_host(const struct network *net, uint32_t 
         host->odd_genesis != ((chain->branch & BRANCH_GENESIS) != 0))
         return WHY_GENESIS;
     if (host->role == HOST_BY_HAND)
-        return WHY_BY_HAND;
+        return has_agent ? WHY_UNDER_WAY : WHY_BY_HAND;
     if (host->ladder.memory.state == LADDER_BARRED)
         return WHY_BARRED;
     bool hears = c->until_ms[LINK_CUT] <= net->now_ms && c->until_ms[LINK_DEAF] <= net->now_ms;
@@ -275,7 +287,8 @@ static bool is_cut_short(struct network *net, bool makes_blocks)
     if (!net->config->until_ms || is_run_complete(net))
         return false;
     return !makes_blocks || r->upgrade.missing[WHY_BY_HAND] > 0 ||
-           r->done + r->failed < r->agents || (net->proven < 0 && !network_is_cosmos_chain(net));
+           r->upgrade.missing[WHY_UNDER_WAY] > 0 || r->done + r->failed < r->agents ||
+           (net->proven < 0 && !network_is_cosmos_chain(net));
 }
 
 static double ms_to_seconds(int64_t ms)

@@ -26,7 +26,7 @@ HERE = Path(__file__).resolve().parent
 NAMES = ["</script><script>document.title=1</script>", "<img src=x onerror=alert(1)>", "\u202egnol", "a long name " * 6, "", "\u4e16\u754c", "${1+1}"]
 KINDS = {"turns": "--genesis names.csv --compare --fail 0.1", "upgrade": "--scenario testnet-6", "afterwards": "--upgrade fork --then-reboot --validators 30",
          "cosmos": "--chain cosmos --genesis names.csv --reboot 2m", "seeds": "--chain cosmos --network hub --runs 5", "many": "--validators 16384",
-         "halt": "--validators 20 --strategy all-at-once"}
+         "halt": "--validators 20 --strategy all-at-once", "stuck": "--validators 7 --upgrade switch --lost 3 --strategy draw"}
 
 
 def generate_page(kind: str) -> Path:
@@ -83,7 +83,7 @@ class Drawn(unittest.TestCase):
     def test_what_it_says(self) -> None:
         wanted = {"turns": ["21 of 21", "all-at-once", "Side by side"], "upgrade": ["old version", "The attempt is given up", "the return is final", "people on chat", "did not come back", "Missing validators"],
                   "afterwards": ["new version is final", "restarts afterwards"], "cosmos": ["66.7 % needed", "of the voting power signs"], "seeds": ["5 runs", "95 of 100", "One typical run", "Assumptions"],
-                  "many": ["16,384 of 16,384", "of which 400 are shown"], "halt": ["no block for 4m48s"]}
+                  "many": ["16,384 of 16,384", "of which 400 are shown"], "halt": ["no block for 4m48s"], "stuck": ["the halt goes on"]}
         for kind, words in wanted.items():
             text = self.drawn(kind)["text"]
             for word in words:

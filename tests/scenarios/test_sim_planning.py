@@ -53,6 +53,25 @@ class Questions(unittest.TestCase):
         self.assertIn("(Beta, Inc., 8.7 % of the voting power)", simulate(f"{UPGRADE} --late 'Beta, Inc.:1h'")[1])
         self.assertIn("did you mean 'Beta, Inc.'?", simulate(f"{UPGRADE} --late beta:1h", 1)[1])
 
+    def test_nobody_else_is_late_than_who_was_asked_for(self) -> None:
+        for who in ("13th", "top13"):
+            self.assertIn(f"no '{who}' among 12", simulate(f"{UPGRADE} --late {who}:1h", 1)[1])
+        self.assertIn("all are late by one time", simulate(f"{UPGRADE} --late v3:1h,v4:2h", 1)[1])
+        self.assertIn("only the last one counts", simulate(f"{UPGRADE} --late v3:1h --late v4:2h")[1])
+
+    def test_options_that_do_less_than_they_say_get_a_note(self) -> None:
+        self.assertIn("there are only 12 validators", simulate(f"{UPGRADE} --vary lost=0,13 --runs 1")[1])
+        self.assertIn("nobody restarts", simulate("--genesis net.csv --no-agent 100%")[1])
+
+    def test_a_grid_of_values_with_commas(self) -> None:
+        self.assertIn("put semicolons", simulate(f"{UPGRADE} --vary start=lognormal:5s,0.4,lognormal:9s,0.2 --runs 1", 1)[1])
+        self.assertEqual(len(simulate(f"{UPGRADE} --vary 'start=lognormal:5s,0.4;lognormal:9s,0.2' --runs 1")[0]), 4)
+
+    def test_a_grid_reads_each_of_its_tables_aloud(self) -> None:
+        Path("other.csv").write_text("name,power\nA,5\nB,4\nC,\n")
+        said = simulate("--upgrade switch --vary genesis=net.csv,other.csv --runs 1")[1]
+        self.assertRegex(said, r"12 validators.* 2 validators.*without a power: C")
+
     def test_who_is_jailed(self) -> None:
         """500 of 1,000 blocks may be missed, which with the rounds that Alpha misses are 53 minutes."""
         for late, named in (("45m", []), ("70m", [{"validator": 0, "moniker": "Alpha"}])):
@@ -144,6 +163,19 @@ class Ends(unittest.TestCase):
         rows, said = simulate("--validators 12 --lost 5 --runs 2")
         self.assertEqual((rows[-1]["halts"], rows[-1]["halted_s"]["min"]), (2, None))
 
+    def test_the_end_of_the_simulation_spares_nobody_from_jail(self) -> None:
+        words = f"{UPGRADE} --slashing 10000,5% --late Alpha:1d --until 2h"
+        self.assertIn("No validator would be jailed before the simulation ends", simulate(words)[1])
+        for more in ("--runs 2", "--runs 2 --vary start=1s,2s"):
+            self.assertIn("jailed only until the simulation ends", simulate(f"{words} {more}")[1])
+
+    def test_a_validator_with_an_agent_is_not_said_to_lack_one(self) -> None:
+        for words, status, why in (("--late Alpha:1d --until 2h --strategy cosmovisor", 0, "are late"),
+                                   ("--late Alpha:1d --until 2h", 0, "1 whose operators are late"), ("--until 61m", 5, "still under way")):
+            said = simulate(f"{UPGRADE} {words}", status)[1]
+            self.assertIn(why, said)
+            self.assertNotIn("without an agent", said)
+
     def test_an_end_before_the_halt(self) -> None:
         rows, said = simulate(f"{UPGRADE} --until 30m")
         self.assertEqual([rows[0][key] for key in ("cut_short", "finished", "halted_s", "standstill_s", "min_live")], [True, False, 0, None, 1000])
@@ -179,6 +211,17 @@ class Tables(unittest.TestCase):
         for part in ("3 validators, the heaviest A with 50.0 %", "column 3, 'Staked ATOM'", "above the titles: March (line 1)", "jailed: B (line 4)",
                      "without a power: C (line 5)", "a total: Total (line 8)"):
             self.assertIn(part, said)
+
+    def test_a_doubtful_row_gets_a_note(self) -> None:
+        for table, note in (("name,power\nA,5\nB,4\nOthers (94),20\n", "'Others (94)' in line 4 counts as one validator"),
+                            ("name,power\nA,5\nB,4\nNetwork,9\n", "line 4 has as much power as all others"),
+                            ("name,power %\nA,5\nB,4\n", "add up to 9.0 %"),
+                            ("name,power\nA,5 crore\nB,400\n", "are read as the same unit"),
+                            ("name,power,status\nA,5,Active\nB,4,Candidate\n", "'Candidate' in line 3 is no known status"),
+                            ("name,land,power,fans\nA,DE,5,1\nB,4,70\nC,US,3,2\n", "line 3 has fewer cells"),
+                            ('name,power\nA,5\n"B,4\nC",3\n', "line 3 has quotation marks around several lines")):
+            self.assertIn(note, simulate("--genesis - --upgrade switch", given=table)[1])
+        self.assertNotIn("note:", simulate("--genesis - --upgrade switch", given="name,power,status\nA,60%,Bonded\nB,39%,Active\n")[1])
 
     def test_the_option_that_a_refusal_names_decides(self) -> None:
         for table, option, answers in (("name,stake\nA,1200\nB,950.125\n", "--decimal-mark", {"point": "A with 55.8", "comma": "B with 99.9"}),
