@@ -401,7 +401,8 @@ struct block_times history_measure_block_times(const struct block_history *histo
         gaps[count] = get_gap_ms(history, count + 1);
     qsort(gaps, count, sizeof *gaps, compare_leading_int64);
     uint32_t tenth = count / 10 ? count / 10 : 1;
-    struct block_times times = {.usual_ms = gaps[count / 2] > 0 ? gaps[count / 2] : 1};
+    uint32_t middle = count > 2 ? count / 2 : 0; /* of two gaps, the longer one can be a halt */
+    struct block_times times = {.usual_ms = gaps[middle] > 0 ? gaps[middle] : 1};
     times.slow_ms = count > tenth ? gaps[count - tenth - 1] : 0;
     times.slow_ms = times.slow_ms > times.usual_ms ? times.slow_ms : times.usual_ms;
     free(gaps);
