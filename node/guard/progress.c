@@ -21,6 +21,7 @@
 #define STILL_MS 10000
 #define ASK_ON_TRIAL_MS 1000
 #define ASK_MS 5000
+#define ASK_WHILE_IDLE_MS 60000
 #define ANSWER_MS 2000 /* until the first answer of the peers can be expected */
 #define FRESH_MS 15000
 #define CONFIG_MS 60000
@@ -220,11 +221,22 @@ static int64_t read_empty_block_interval_ms(const char *home)
                : 0;
 }
 
+/* Returns how often others are asked for their heights while the node shows no new block. That is
+ * seldom on a chain that idles, but a node that is stuck there looks just the same. */
+static int64_t choose_asking_interval_ms(const struct agent *agent)
+{
+    const struct guard_progress *progress = &agent->guard.progress;
+    if (guard_is_on_trial(agent))
+        return ASK_ON_TRIAL_MS;
+    bool idles = progress->answers && guard_judge_chain(agent) == VERDICT_CHAIN_IDLES &&
+                 progress->peers.height < progress->height + AHEAD_BLOCKS;
+    return idles ? ASK_WHILE_IDLE_MS : ASK_MS;
+}
+
 void guard_poll_progress(struct agent *agent)
 {
     struct guard_progress *progress = &agent->guard.progress;
     const char *home = place_home(agent->settings);
-    bool is_on_trial = guard_is_on_trial(agent);
     record_own_height(agent);
     if (progress->answers && is_recent(progress->height_ms, compute_late_threshold_ms(agent)) &&
         !takes_old_blocks(agent))
@@ -233,9 +245,7 @@ void guard_poll_progress(struct agent *agent)
         progress->idle_ms = read_empty_block_interval_ms(home);
         progress->config_ms = zclock_mono();
     }
-    bool idles = progress->answers && guard_judge_chain(agent) == VERDICT_CHAIN_IDLES;
-    if ((is_on_trial || !idles) &&
-        !is_recent(progress->asked_ms, is_on_trial ? ASK_ON_TRIAL_MS : ASK_MS))
+    if (!is_recent(progress->asked_ms, choose_asking_interval_ms(agent)))
         request_other_heights(agent);
 }
 

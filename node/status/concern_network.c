@@ -114,13 +114,20 @@ static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct
 }
 
 /* Returns for how long no block has come, if that is too long, or else 0. On a chain that can idle
- * that takes minutes to tell, unless its validators are seen waiting for each other's votes. */
+ * that takes minutes to tell, unless the node's peers continue without it, or the validators are
+ * seen waiting for each other's votes. */
 static int64_t measure_silence_ms(const struct agent *agent)
 {
     int64_t silent_ms = agent_silent_ms(agent, HALTED_MS);
     int64_t halt_ms = rollcall_get_halt_ms(agent->rollcall);
-    if (silent_ms > 0 || !agent_may_idle(agent) || halt_ms <= HALTED_MS)
+    int64_t still_ms = zclock_mono() - agent->guard.progress.height_ms;
+    bool is_fed = zclock_mono() - agent->follow.block_seen_ms < HALTED_MS; /* by chain.others */
+    if (silent_ms > 0 || !agent_may_idle(agent))
         return silent_ms;
+    if (!is_fed && still_ms > HALTED_MS && guard_is_left_behind(agent))
+        return still_ms;
+    if (halt_ms <= HALTED_MS)
+        return 0;
     return rollcall_is_counted(rollcall_get(agent->rollcall)) && can_hear_others(agent) ? halt_ms
                                                                                         : 0;
 }
