@@ -19,9 +19,6 @@
 #define LIBRARY_PATH "LD_LIBRARY_PATH"
 #define SEPARATORS ": ;,="
 
-static const char *const library_folders[] = {"lib", "lib64", "bin"};
-#define LIBRARY_FOLDERS (sizeof library_folders / sizeof *library_folders)
-
 struct version_place {
     char tree[PATH_MAX], folder[PATH_MAX];
 };
@@ -139,10 +136,8 @@ static void redirect_variable(struct version_env *env, const char *pair,
 
 /* --- the version's libraries --- */
 
-/* Writes the path of a folder of the version, and returns whether it has a shared library. */
-static bool find_libraries(const struct version_place *place, const char *name, char path[PATH_MAX])
+static bool has_shared_library(const char *path)
 {
-    snprintf(path, PATH_MAX, "%.4000s/%s", place->folder, name);
     DIR *LISTED folder = opendir(path);
     for (const char *file; (file = disk_next(folder)) != NULL;)
         if (fnmatch("*.so", file, 0) == 0 || fnmatch("*.so.[0-9]*", file, 0) == 0)
@@ -150,8 +145,8 @@ static bool find_libraries(const struct version_place *place, const char *name, 
     return false;
 }
 
-/* Appends a folder to LD_LIBRARY_PATH, unless it is there under any name. */
-static void append_library_folder(struct version_env *env, const char *folder)
+/* Puts a folder first in LD_LIBRARY_PATH, unless it is there under any name. */
+static void prepend_library_folder(struct version_env *env, const char *folder)
 {
     const char *before = version_env_get(env, LIBRARY_PATH);
     char listed[PATH_MAX];
@@ -166,9 +161,39 @@ static void append_library_folder(struct version_env *env, const char *folder)
     size_t size = strlen(before) + strlen(folder) + 2;
     char *value = malloc(size);
     assert(value);
-    snprintf(value, size, "%s%s%s", before, *before ? ":" : "", folder);
+    snprintf(value, size, "%s%s%s", folder, *before ? ":" : "", before);
     version_env_set(env, LIBRARY_PATH, value);
     free(value);
+}
+
+/* Returns whether this folder of the version has shared libraries, and adds it to `env` unless that
+ * is NULL. The loader would take a separator in its path for the start of a further one. */
+static bool add_library_folder(struct version_env *env, const struct version_place *place,
+                               const char *name)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%.3800s/%.280s", place->folder, name);
+    if (!has_shared_library(path))
+        return false;
+    if (env && !strpbrk(path, ":;$"))
+        prepend_library_folder(env, path);
+    return true;
+}
+
+/* Does the same for all folders that can have them. Those that are added last are searched first. */
+static bool add_library_folders(struct version_env *env, const struct version_place *place)
+{
+    char path[PATH_MAX];
+    bool is_found = add_library_folder(env, place, "bin");
+    snprintf(path, sizeof path, "%.4000s/lib", place->folder);
+    DIR *LISTED lib = opendir(path);
+    for (const char *name; (name = disk_next(lib)) != NULL;) {
+        snprintf(path, sizeof path, "lib/%s", name);
+        if (fnmatch("*-linux-*", name, 0) == 0) /* as x86_64-linux-gnu of a Debian package */
+            is_found |= add_library_folder(env, place, path);
+    }
+    is_found |= add_library_folder(env, place, "lib64");
+    return add_library_folder(env, place, "lib") || is_found;
 }
 
 void version_env_add_for_binary(struct version_env *env, const char *binary)
@@ -181,20 +206,11 @@ void version_env_add_for_binary(struct version_env *env, const char *binary)
     bool is_current = disk_same(path, place.folder);
     for (char **pair = environ; *pair && !is_current; pair++)
         redirect_variable(env, *pair, &place);
-    /* The loader would take a separator in the version's name for the start of a further path. */
-    for (size_t i = 0; i < LIBRARY_FOLDERS && !strpbrk(place.folder, ":;$"); i++)
-        if (find_libraries(&place, library_folders[i], path))
-            append_library_folder(env, path);
+    (void)add_library_folders(env, &place);
 }
 
 bool version_env_has_libraries(const char *binary)
 {
     struct version_place place;
-    char path[PATH_MAX];
-    if (!find_version_place(binary, &place))
-        return false;
-    for (size_t i = 0; i < LIBRARY_FOLDERS; i++)
-        if (find_libraries(&place, library_folders[i], path))
-            return true;
-    return false;
+    return find_version_place(binary, &place) && add_library_folders(NULL, &place);
 }

@@ -3,8 +3,9 @@
  *
  *     LD_LIBRARY_PATH=HOME/cosmovisor/current/lib    becomes    HOME/cosmovisor/upgrades/v2/lib
  *
- * and so does a path through `current` in any other variable. The version's lib/ and bin/ are
- * appended to LD_LIBRARY_PATH if they hold shared libraries.
+ * and so does a path through `current` in any other variable. The version's lib/, lib64/,
+ * lib/ARCH-linux-ABI/ and bin/ come first in LD_LIBRARY_PATH if they hold shared libraries, unless
+ * it lists them already.
  *
  * Give these variables to that binary alone: whoever can write its folder chooses the libraries. */
 #ifndef STAGGER_NODE_BASE_VERSION_ENV_H

@@ -4,11 +4,13 @@
  *     noded-v2/bin/noded  noded-v2/lib/...      loses the folder around it
  *     noded  libvm.so  bridge                   the binary moves into bin/, where links lead to the others
  *     noded-v2-linux-amd64                      a single file is the binary, whatever its name
+ *     opt/x/bin/noded  lib/libvm.so             of a package: its shared libraries join the binary
  *
  * Symbolic links are made last, so nothing is ever written through one. Each climbs only at its
  * start and no higher than the version's folder, so no chain of them leads out. */
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -35,6 +37,16 @@ static const char *strip_root(const struct layout *layout, const char *path)
 {
     size_t length = strlen(layout->root);
     return strncmp(path, layout->root, length) == 0 ? path + length : NULL;
+}
+
+/* Returns whether a path outside the root is that of a shared library, which a package installs
+ * for the whole system. It keeps that path in the version's folder. */
+static bool is_system_library(const struct layout *layout, const char *path)
+{
+    const char *name = launch_base_name(path);
+    return layout->unpacked->is_package && !strip_root(layout, path) &&
+           (fnmatch("lib/*", path, 0) == 0 || fnmatch("lib64/*", path, 0) == 0) &&
+           (fnmatch("*.so", name, 0) == 0 || fnmatch("*.so.[0-9]*", name, 0) == 0);
 }
 
 /* --- finding the binary --- */
@@ -138,7 +150,8 @@ static bool create_links(struct layout *layout, int version, bool is_second_pass
     json_t *target;
     json_object_foreach(layout->unpacked->entries, whole, target)
     {
-        const char *path = strip_root(layout, whole), *text = json_string_value(target);
+        const char *path = is_system_library(layout, whole) ? whole : strip_root(layout, whole);
+        const char *text = json_string_value(target);
         if (!text || !path)
             continue;
         if (!stays_inside(path, text)) {
@@ -185,6 +198,28 @@ static void report_left_out(const struct fetch *fetch, json_t *left_out)
 
 /* --- the whole --- */
 
+/* Moves the files of a package's system libraries into the version's folder. One that is there
+ * already wins. */
+static bool gather_libraries(const struct layout *layout, int draft, int version,
+                             struct fault *fault)
+{
+    char from[UNPACK_PATH_MAX + sizeof DRAFT_UNPACKED];
+    const char *path;
+    json_t *target;
+    json_object_foreach(layout->unpacked->entries, path, target)
+    {
+        if (json_is_string(target) || !is_system_library(layout, path) ||
+            faccessat(version, path, F_OK, 0) == 0)
+            continue;
+        snprintf(from, sizeof from, DRAFT_UNPACKED "/%s", path);
+        if (!unpack_create_parents(version, path, fault))
+            return false;
+        if (renameat(draft, from, version, path) != 0)
+            return disk_fault(path, fault);
+    }
+    return true;
+}
+
 /* Puts the binary at bin/NAME, makes the links, and removes what only stagger may write. */
 static bool arrange_version(struct layout *layout, int version, struct fault *fault)
 {
@@ -223,7 +258,8 @@ bool layout_make_version(const struct fetch *fetch, int draft, const struct unpa
         return disk_fault(root, fault);
     int OPENED version = disk_folder_at(draft, DRAFT_VERSION, fault);
     layout.left_out = json_object();
-    bool good = version >= 0 && arrange_version(&layout, version, fault);
+    bool good = version >= 0 && gather_libraries(&layout, draft, version, fault) &&
+                arrange_version(&layout, version, fault);
     if (good)
         report_left_out(fetch, layout.left_out);
     json_decref(layout.left_out);

@@ -82,6 +82,15 @@ class Whole(unittest.TestCase):
                 self.assertEqual(self.files(), whole)
                 self.assertTrue(os.access(self.version / "bin/bridge", os.X_OK))
 
+    def test_a_package_brings_the_libraries_of_the_system(self):
+        for binary in ("usr/sbin/noded", "opt/x/bin/noded"):
+            for folder in ("lib", "lib/x86_64-linux-gnu"):
+                with self.subTest(binary=binary, folder=folder):
+                    shutil.rmtree(self.version, ignore_errors=True)
+                    package = make_deb({f"./{binary}": NEEDS_LIBRARY, f"./usr/{folder}/libvm.so.1": b"the new library",
+                                        **links(**{f"./usr/{folder}/libvm.so": "libvm.so.1"})})
+                    self.assertIn("it runs here: the new library", self.bring(package))
+
     def test_what_lay_next_to_the_binary_still_does(self):
         self.bring(tar({"noded": PROGRAM, "libvm.so": b"vm"}))
         self.assertEqual(self.files(), {"bin/noded": PROGRAM, "bin/libvm.so": b"vm", "libvm.so": b"vm"})
@@ -122,6 +131,7 @@ class Whole(unittest.TestCase):
         release = tar({"bin/noded": NEEDS_LIBRARY, "lib/libvm.so": b"the new library"})
         self.assertIn("it runs here: the new library", self.bring(release, LD_LIBRARY_PATH=f"/nowhere:{self.tree}//current/lib/"))
         self.assertIn("it runs here: the new library", self.bring(release))
+        self.assertIn("it runs here: the new library", self.bring(release, LD_LIBRARY_PATH=f"{self.tree}/genesis/lib"))
         shutil.rmtree(self.version)
         self.assertIn("does not run here", self.bring(NEEDS_LIBRARY, status=4, LD_LIBRARY_PATH=f"{self.tree}/current/lib"))
 
@@ -150,6 +160,11 @@ class Whole(unittest.TestCase):
             publish("fixed")
             self.prepare(*words)
             self.assertEqual(self.files(), {"bin/noded": FIXED, "bin/bridge": b"mine"})
+            os.utime(self.version / "bin/.plan", (1, 1))
+            publish("first")
+            self.prepare(*words)
+            self.assertEqual(self.files()["bin/noded"], FIXED, "what the operator has copied there since is not withdrawn")
+            os.utime(self.version / "bin/.plan")
             (self.tree / "current").unlink()
             (self.tree / "current").symlink_to("upgrades/v2")
             publish("first")
