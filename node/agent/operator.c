@@ -7,6 +7,7 @@
 #include "node/group/group.h"
 #include "node/base/identity.h"
 #include "node/base/json_value.h"
+#include "node/upgrade/agreed.h"
 #include "node/upgrade/target.h"
 #include "node/guard/guard.h"
 #include "node/state/permit.h"
@@ -207,9 +208,12 @@ static json_t *aim_reboot(struct agent *agent, const struct agent_request *reque
                : json_refusal(COMMAND_REFUSED, "target", "%s", fault.text);
 }
 
-/* Nobody waits for what the agent has asked itself for: the log has it. */
+/* Nobody waits for what the agent has asked itself for: the log has it, and so does an upgrade
+ * that needs the restart. */
 static void say_refusal(struct agent *agent, json_t *answer)
 {
+    if (!in_bool(answer, "ok") && !*agent->desk->reboot.target)
+        agreed_note_turn_refusal(agent, in_text(answer, "text"));
     if (!in_bool(answer, "ok"))
         agent_say(agent, LEVEL_UNUSUAL, "no turn is requested to install %.80s: %.250s",
                   agent->desk->reboot.target, in_text(answer, "text"));

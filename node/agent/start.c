@@ -37,8 +37,9 @@ static bool open_journal(struct agent *agent, struct fault *fault)
         agent_say(agent, LEVEL_INFO, "%" PRIu64 " bytes of the journal were torn by a crash",
                   found->torn);
     agent->follow.has_history = found->history;
-    if (found->kind == JOURNAL_KEPT) {
+    if (found->kind != JOURNAL_DAMAGED) /* a switch at a height can come before any turn */
         snprintf(agent->node.kept, sizeof agent->node.kept, "%.499s", found->notes[NOTE_RUNTIME]);
+    if (found->kind == JOURNAL_KEPT) {
         snprintf(agent->turn.reason, sizeof agent->turn.reason, "%.199s",
                  found->notes[NOTE_REASON]);
         snprintf(agent->turn.until_boot, sizeof agent->turn.until_boot, "%.39s",

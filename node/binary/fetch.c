@@ -144,9 +144,24 @@ static const char *hash_key_if_secret(char key[KEY_MAX])
     return key;
 }
 
+/* Returns whether the binary was written after its note, as when the operator has copied a build
+ * of their own into the folder. */
+static bool is_newer_than_note(const char *binary, const char *note)
+{
+    struct stat of_binary, of_note;
+    if (lstat(binary, &of_binary) != 0 || lstat(note, &of_note) != 0)
+        return false;
+    if (of_binary.st_mtim.tv_sec != of_note.st_mtim.tv_sec)
+        return of_binary.st_mtim.tv_sec > of_note.st_mtim.tv_sec;
+    return of_binary.st_mtim.tv_nsec > of_note.st_mtim.tv_nsec;
+}
+
 bool fetch_is_binary_outdated(const struct fetch *fetch)
 {
-    char wanted[KEY_MAX], known[KEY_MAX];
+    char wanted[KEY_MAX], known[KEY_MAX], path[COSMOVISOR_PATH_MAX], note[COSMOVISOR_PATH_MAX];
+    if (find_plan_note(fetch->tree, fetch->name, note) &&
+        cosmovisor_binary(fetch->tree, fetch->name, path, NULL) && is_newer_than_note(path, note))
+        return false;
     return read_plan_note(fetch->tree, fetch->name, known) && *known &&
            *format_source_key(&fetch->source, wanted) && strcmp(known, wanted) != 0 &&
            strcmp(known, hash_key_if_secret(wanted)) != 0;
@@ -197,18 +212,6 @@ bool fetch_has_changeable_list(const struct fetch *fetch)
     enum plan_info_kind kind =
         plan_info_find_binary(from->info, plan_info_get_platform(), &source, NULL);
     return kind == PLAN_INFO_INDIRECT || (kind == PLAN_INFO_BINARY && *source.list);
-}
-
-/* Returns whether the binary was written after its note, as when the operator has copied a build
- * of their own into the folder. */
-static bool is_newer_than_note(const char *binary, const char *note)
-{
-    struct stat of_binary, of_note;
-    if (lstat(binary, &of_binary) != 0 || lstat(note, &of_note) != 0)
-        return false;
-    if (of_binary.st_mtim.tv_sec != of_note.st_mtim.tv_sec)
-        return of_binary.st_mtim.tv_sec > of_note.st_mtim.tv_sec;
-    return of_binary.st_mtim.tv_nsec > of_note.st_mtim.tv_nsec;
 }
 
 /* The note is read after the list, which can take a while: the binary might run by then, or be the

@@ -50,7 +50,7 @@ struct fetch {
 };
 
 /* Returns whether the installed binary was downloaded for a plan of the same name that specified
- * a different binary. */
+ * a different binary. One that the operator has copied over it since was not. */
 bool fetch_is_binary_outdated(const struct fetch *fetch);
 
 /* Returns whether the installed binary came from a plan, not from the operator, and is not the one

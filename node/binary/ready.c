@@ -301,8 +301,8 @@ static bool handle_outdated_binary(struct ready *ready, const struct fetch_sourc
     if (!ready->config.download)
         set_state(
             ready, READY_UNFIT,
-            "%.150s was downloaded for a different plan of this name: `stagger upgrade prepare` "
-            "downloads the one that is scheduled",
+            "its binary was downloaded for a different plan of this name, and is not used: `stagger "
+            "upgrade prepare` downloads the one that is scheduled (%.150s)",
             ready->path);
     else if (zclock_mono() >= ready->fetch_at_ms)
         start_download(ready, source);

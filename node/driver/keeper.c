@@ -67,6 +67,7 @@ static void on_container_inspected(void *owner, const struct docker_reply *reply
         .sets_halt_height = mentions_halt_height(json_object_get(config, "Entrypoint")) ||
                             mentions_halt_height(json_object_get(config, "Cmd")) ||
                             mentions_halt_height(json_object_get(config, "Env")),
+        .has_crashed = !container.running && container.exit_code > 0 && container.exit_code < 128,
         .trouble = keeper->refusal};
     snprintf(keeper->facts.policy, sizeof keeper->facts.policy, "%s", container.restart);
 }

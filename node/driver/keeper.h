@@ -22,6 +22,7 @@ struct keeper_facts {
     bool restarts;                  /* or nothing proves that it does not */
     bool can_change;                /* keeper_set_policy() is expected to work */
     bool sets_halt_height;          /* the container has a flag or variable for it */
+    bool has_crashed;               /* it has failed; status 0 or a signal can be a stop */
     char policy[KEEPER_POLICY_MAX]; /* "always"; "" if unknown */
     struct fault trouble;           /* of the latest look or change; "" if there is none */
 };

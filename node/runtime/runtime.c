@@ -166,7 +166,9 @@ void runtime_ended(struct runtime *runtime, bool ok, const char *format, ...)
 /* Before anything is touched, by a hook or the driver, it is noted what there is. */
 static bool step_note(struct runtime *runtime)
 {
-    if (runtime->job.step == STEP_STOP && !runtime->config.facts->trial &&
+    bool keeps_backup = /* whose name is this driver's word */
+        runtime->driver->keeps_tree && runtime->config.facts->backup == RUNTIME_BACKUP_SAME;
+    if (runtime->job.step == STEP_STOP && !runtime->config.facts->trial && !keeps_backup &&
         (*runtime->previous || *runtime->word))
         return keep(runtime, runtime->target, "", "");
     const char *installed = runtime_installed(runtime);

@@ -77,12 +77,23 @@ static bool is_reason(const struct agent_reason *why, enum coord_reason reason)
     return why->code && strcmp(why->code, coord_reason_code(reason)) == 0;
 }
 
+/* Returns whether a maintenance has left the node running, so that its end restarts nothing. */
+static bool runs_in_maintenance(const struct agent *agent)
+{
+    return agent_is_in_maintenance(agent) && agent->node.step == STEP_NONE &&
+           agent_get_own_node(agent)->answers;
+}
+
 /* Judges whether the requested turn begins within `left_ms`, and writes what it waits for to `why`. */
 static enum outlook judge_turn(const struct agent *agent, int64_t left_ms, struct advice *why)
 {
     const struct validator_status status = status_compute(agent);
     const struct status_estimate estimate = status_estimate_wait(agent, &status);
     char wait[INPUT_DURATION_MAX];
+    if (runs_in_maintenance(agent)) {
+        snprintf(why->text, sizeof why->text, "it keeps running in its maintenance");
+        return left_ms > 0 ? TURN_IN_DOUBT : TURN_TOO_LATE;
+    }
     if (!estimate.what)
         return left_ms > 0 ? TURN_IN_TIME : TURN_TOO_LATE; /* it is about to be requested */
     if (estimate.known) {
@@ -107,7 +118,8 @@ static bool is_restart_coming(const struct agent *agent, uint64_t height)
 {
     const struct query_plan *voted = &agent_facts(agent)->next;
     enum coord_state state = agent->core.memory.state;
-    return (state >= COORD_PAUSING && state <= COORD_OFFLINE) || agent->follow.halted ||
+    bool is_in_turn = state >= COORD_PAUSING && state <= COORD_OFFLINE;
+    return (is_in_turn && !runs_in_maintenance(agent)) || agent->follow.halted ||
            (voted->present && voted->height > 0 && (uint64_t)voted->height < height);
 }
 
@@ -126,6 +138,11 @@ static bool is_doubt_urgent(const struct agent *agent, const struct agreed_recor
 static struct advice advise_restart_by_force(const struct agent *agent)
 {
     bool stops_node = settings_watches_only(agent->settings) || agent_is_follower(agent);
+    if (agent_is_in_maintenance(agent))
+        return stops_node ? remedy_advise(SHELL_LINE("stagger", "unpause"),
+                                          " ends that, so that a turn can come")
+                          : remedy_advise(SHELL_LINE("stagger", "reboot", "--end-maintenance"),
+                                          " restarts the node, and ends that");
     struct shell_line line =
         SHELL_LINE("stagger", "pause", "--force", "--reason", "halt-height", "--wait");
     shell_add_and(&line);

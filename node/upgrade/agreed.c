@@ -15,7 +15,8 @@
 #define TURN_AGAIN_MS 60000 /* after a turn that has failed, or that the operator has cancelled */
 #define TURN_TRIES 8        /* that should still fit before the height */
 #define WANTED_MS 30000     /* for which the node is watched before a plan is taken */
-#define BEYOND_BLOCKS 3     /* that a node with its halt height does not reach, even if restarted */
+#define CRASHED_MS 10000 /* of silence, by which the node's output has been searched for a halt */
+#define BEYOND_BLOCKS 3  /* that a node with its halt height does not reach, even if restarted */
 
 /* --- the record --- */
 
@@ -37,6 +38,14 @@ static const char *find_reason_to_drop(const struct agent *agent,
     return NULL;
 }
 
+/* Returns whether the container has crashed, even if that was while no agent ran. Only its exit
+ * status tells that from the operator's stop then. */
+static bool has_crashed_unseen(const struct agent *agent, const struct agreed_sight *sight)
+{
+    return sight->silent_ms >= CRASHED_MS && runtime_has_exited(agent->runtime) &&
+           keeper_get_facts(agent->upgrade->agreed->keeper)->has_crashed;
+}
+
 /* Advances the stage by what has happened to the node and its version. */
 static void follow_node(struct agent *agent, bool ours, bool is_starting)
 {
@@ -54,8 +63,9 @@ static void follow_node(struct agent *agent, bool ours, bool is_starting)
         next.stage = AGREED_INSTALLED;
     /* While the container's restarts are suspended, the agent does what the Engine would. */
     uint64_t falls = agent->runtime ? runtime_falls(agent->runtime) : 0;
-    if (ours && falls > agreed->falls && *next.policy && next.stage != AGREED_HALTED &&
-        next.stage != AGREED_INSTALLED && runtime_health(agent->runtime) == RUNTIME_DOWN)
+    if (ours && *next.policy && (falls > agreed->falls || has_crashed_unseen(agent, &sight)) &&
+        next.stage != AGREED_HALTED && next.stage != AGREED_INSTALLED &&
+        runtime_health(agent->runtime) == RUNTIME_DOWN)
         next.is_stuck = true;
     agreed->falls = falls;
     (void)agreed_commit(agent, &next);
@@ -211,10 +221,19 @@ static void keep_turn(struct agent *agent, bool ours)
     } else if (ours && agreed->is_file_set && !*agreed->trouble.text &&
                agent_get_own_node(agent)->answers && agreed->watch.heard_ms >= agreed->edited_ms &&
                zclock_mono() >= agreed->turn_ms) {
+        struct fault refusal = {""};
         agreed->turn_ms = zclock_mono() + REFUSED_AGAIN_MS;
-        next.has_asked = agent->callbacks.turn(agent, "", &agreed->refusal);
+        next.has_asked = agent->callbacks.turn(agent, "", &refusal);
+        if (!next.has_asked) /* otherwise the last one stands until the turn is in the queue */
+            agreed->refusal = refusal;
     }
     (void)agreed_commit(agent, &next);
+}
+
+void agreed_note_turn_refusal(struct agent *agent, const char *text)
+{
+    if (agent->node.agreed.restart_by > 0)
+        (void)fault_set(&agent->upgrade->agreed->refusal, "%s", text);
 }
 
 /* --- the end --- */
@@ -292,6 +311,7 @@ void agreed_add_start_facts(struct agent *agent, struct start_facts *facts)
     struct fault ignored;
     if (agreed->record.stage == AGREED_NONE)
         return;
+    agreed->is_starting = true;
     follow_node(agent, agent_node_is_free(agent), true);
     keep_setting(agent);
     publish_heights(agent);
@@ -306,12 +326,14 @@ void agreed_take_start_answer(struct agent *agent, enum start_answer answer, str
 {
     struct agreed *agreed = agent->upgrade->agreed;
     struct agreed_record next = agreed->record;
+    bool is_starting = agreed->is_starting;
+    agreed->is_starting = false;
     if (answer == START_NOT_AT_HALT_HEIGHT && next.stage == AGREED_HALTED)
         (void)fault_set(why,
                         "the node has halted at height %" PRIu64 " for upgrade %.60s, and starts "
                         "again with that version",
                         next.plan.height, next.plan.name);
-    if (!start_is_allowed(answer) || next.stage == AGREED_NONE)
+    if (!is_starting || !start_is_allowed(answer) || next.stage == AGREED_NONE)
         return;
     agreed_node_forget(agent);
     next.is_stuck = false;

@@ -48,8 +48,14 @@ json_t *agreed_confirm_halt(struct agent *agent);
 
 /* Brings app.toml in line with the plan, and says in `facts` whether the node has halted for it. */
 void agreed_add_start_facts(struct agent *agent, struct start_facts *facts);
-/* Notes a start as the proof that the node has the height, or explains a refusal in `why`. */
+/* Notes a start as the proof that the node has the height, or explains a refusal in `why`. The gate
+ * asks for no facts if it finds the node running, and such a start proves nothing. */
 void agreed_take_start_answer(struct agent *agent, enum start_answer answer, struct fault *why);
+
+/* --- the turn --- */
+
+/* Notes why a plain restart that the agent has requested was refused after the driver's check. */
+void agreed_note_turn_refusal(struct agent *agent, const char *text);
 
 /* --- for the status --- */
 

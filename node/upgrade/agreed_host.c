@@ -57,6 +57,8 @@ bool agreed_check_host(const struct agent *agent, const struct agreed_record *re
                          "the node's flag --halt-height or its variable ending in _HALT_HEIGHT "
                          "overrules app.toml, and the agent can neither set nor remove it: take it "
                          "out of what starts the node, and restart that");
+    if (record->stage == AGREED_HALTED) /* the sooner it is switched, the less a restart can do */
+        return true;
     if (!keeper->is_known || keeper->can_change || !agreed_fears_restarts(record, keeper))
         return true;
     if (record->sdk == SDK_NOT_ASKED)

@@ -15,7 +15,9 @@ struct agreed_watch {
     int64_t first_ms, latest_ms; /* and its first and latest answer with them */
     int64_t keeper_ms;           /* when the supervisor was last looked at */
     struct node_log log;
-    struct log_position since;
+    struct log_position since; /* the halt is searched from here, */
+    struct log_position mark;  /* and from here after a later answer from far below the height */
+    int64_t marked_ms;
     int64_t read_ms;
     uint64_t logged;
 };
@@ -33,6 +35,7 @@ struct agreed {
     int64_t turn_ms;    /* no turn is requested before */
     uint64_t falls;     /* runtime_falls() at the latest poll */
     bool is_file_set;   /* app.toml had the height that was written, at the latest look */
+    bool is_starting;   /* a start is being decided, and no node was found running */
     bool is_trial_seen; /* this agent has seen the new version on trial */
 };
 

@@ -118,19 +118,29 @@ static uint64_t find_next_halt(const struct agreed_record *record)
     return is_loaded_first ? record->loaded : record->written;
 }
 
+static void mark_end_of_log(struct agreed_watch *watch)
+{
+    watch->mark = node_log_find_end(&watch->log);
+    watch->marked_ms = zclock_mono();
+}
+
 /* Searches the node's output for the line of its halt. Strangers can write into that output, so what
- * is printed while the node is known to be far from the height does not count. */
+ * is printed while the node is known to be far from the height does not count. A node that catches up
+ * can get there between two answers, so only what it has printed before an answer is passed over. */
 static void follow_log(struct agent *agent, bool answers, bool is_urgent)
 {
     struct agreed *agreed = agent->upgrade->agreed;
     struct agreed_watch *watch = &agreed->watch;
     uint64_t height = find_next_halt(&agreed->record), head = node_height_estimate_head(agent);
     bool is_far =
-        answers ? watch->stored + HASTE_BLOCKS < height : head > 0 && head + NEAR_BLOCKS < height;
+        answers ? watch->stored + HASTE_BLOCKS < height
+                : !agent->upgrade->node.is_catching_up && head > 0 && head + NEAR_BLOCKS < height;
     if (height == 0 || is_far) {
         watch->logged = 0;
-        if (answers)
-            watch->since = node_log_find_end(&watch->log);
+        if (answers && watch->latest_ms > watch->marked_ms) {
+            watch->since = watch->mark;
+            mark_end_of_log(watch);
+        }
     } else if ((!answers || watch->stored >= height) &&
                (is_urgent || zclock_mono() - watch->read_ms >= ASK_SOON_MS / 2)) {
         watch->read_ms = zclock_mono();
@@ -238,7 +248,8 @@ void agreed_node_forget(struct agent *agent)
     cancel_query(agent);
     node_height_forget(agent);
     node_log_close(&watch->log);
-    watch->since = node_log_find_end(&watch->log);
+    mark_end_of_log(watch);
+    watch->since = watch->mark;
     watch->logged = watch->stored = watch->applied = watch->refusals = 0;
 }
 
@@ -252,6 +263,7 @@ void agreed_node_open(struct agent *agent)
                                    .done = on_log_read,
                                    .line = on_log_line};
     watch->since.unix_ms = 1000; /* all of it: the node might have halted while no agent ran */
+    mark_end_of_log(watch);
     watch->first_ms = watch->latest_ms = zclock_mono();
 }
 

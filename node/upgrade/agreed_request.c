@@ -15,10 +15,22 @@
 
 /* --- the plan --- */
 
-/* Returns whether the node has stopped at this height already, by the operator's own setting. */
+/* Returns whether the node is down, and this is the last block that it has signed or shown. */
+static bool is_down_at(const struct agent *agent, uint64_t height)
+{
+    const char *home = place_home(agent->settings);
+    uint64_t signed_to = home ? place_signed_height(home) : 0, shown = agent->node.facts.shown;
+    return agent->runtime && runtime_health(agent->runtime) != RUNTIME_UP &&
+           !agent_get_own_node(agent)->answers && (signed_to > shown ? signed_to : shown) == height;
+}
+
+/* Returns whether the node has stopped at this height already, by the operator's own setting. A node
+ * of SDK 0.47 ends itself with a signal there, which its driver can take for the operator's stop. */
 static bool has_halted_by_hand(const struct agent *agent, uint64_t height)
 {
-    return agent->node.halted && halt_settings_read_height(agent->settings) == height;
+    bool has_stopped =
+        agent->node.halted || (!agreed_owns_setting(agent) && is_down_at(agent, height));
+    return has_stopped && halt_settings_read_height(agent->settings) == height;
 }
 
 /* Returns the refusal for a height that the chain or the node has reached, or NULL. */
@@ -131,7 +143,12 @@ json_t *agreed_take_plan(struct agent *agent, const char *name, uint64_t height,
     struct agreed_record next = agreed->record;
     bool is_known = agreed_is_plan(&next, &plan);
     agreed_set_plan(&next, &plan, stays_down);
-    if (next.stage == AGREED_PLANNED && !agreed_check_host(agent, &next, &fault))
+    bool takes_over = agreed->record.stage == AGREED_NONE && has_halted_by_hand(agent, height);
+    if (takes_over) {
+        next.written = next.loaded = height;
+        next.stage = AGREED_HALTED;
+    }
+    if ((takes_over || next.stage == AGREED_PLANNED) && !agreed_check_host(agent, &next, &fault))
         return json_refusal(COMMAND_REFUSED, "cannot-arm", "%s", fault.text);
     json_t *refusal =
         !is_known || next.stage == AGREED_MISSED ? refuse_if_passed(agent, &plan) : NULL;
@@ -139,10 +156,6 @@ json_t *agreed_take_plan(struct agent *agent, const char *name, uint64_t height,
         refusal = refuse_if_colliding(agent, &plan);
     if (refusal || only_checks)
         return refusal ? refusal : json_pack("{s:b}", "ok", 1);
-    if (agreed->record.stage == AGREED_NONE && has_halted_by_hand(agent, height)) {
-        next.written = next.loaded = height;
-        next.stage = AGREED_HALTED;
-    }
     return apply_change(agent, &next);
 }
 

@@ -278,17 +278,11 @@ static void gather_facts(struct agent *agent, bool ours)
  * backup. An obstacle in the last two goes to at_height->hindrance, and is logged once. */
 static void check_upgrade_readiness(struct agent *agent)
 {
-    static char info[QUERY_INFO_MAX];
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     const struct height_plan *plan = &at_height->plan;
-    const struct cosmovisor *tree = &agent->upgrade->program.tree;
-    const struct query_plan *next = plan_find_scheduled(agent, METHOD_AT_HEIGHT);
     struct fault now = {""};
-    bool scheduled = next && strcmp(plan->name, next->name) == 0;
-    snprintf(info, sizeof info, "%s", scheduled ? next->info : "");
-    if (!*info && strcmp(upgrade_info_read_plan(tree->home).name, plan->name) == 0)
-        upgrade_info_read_info_field(tree, info, sizeof info);
-    next_binary_prepare(agent, plan->height > 0 ? plan->name : "", info);
+    next_binary_prepare(agent, plan->height > 0 ? plan->name : "",
+                        plan_read_info(agent, plan->name));
     if (plan->height > 0)
         space_check_poll(&agent->upgrade->room, agent->loop, agent->settings);
     if (plan->height > 0 && versions_check_host(agent, &now))
@@ -300,6 +294,15 @@ static void check_upgrade_readiness(struct agent *agent)
 }
 
 /* --- actions --- */
+
+/* Returns which backup a step of the driver `process` needs. A further try keeps that of the first,
+ * which alone is from before pre-upgrade. The start after a switch resets the runtime's target. */
+static enum runtime_backup choose_backup(const struct agent *agent, const struct height_plan *plan)
+{
+    bool is_repeated = *plan->name && strcmp(runtime_target(agent->runtime), plan->name) == 0 &&
+                       runtime_has_backup(agent->runtime);
+    return is_repeated ? RUNTIME_BACKUP_SAME : RUNTIME_BACKUP_NEW;
+}
 
 /* Starts a step of the switch on the node: stop, install or start. If it cannot begin, it counts as
  * failed. */
@@ -313,6 +316,8 @@ static void start_node_step(struct agent *agent, enum coord_step_kind kind)
                              .plan = plan->name,
                              .plain = !is_supervised &&
                                       ready_lacks_preupgrade(agent->upgrade->program.ready)};
+    if (!is_supervised)
+        next.backup = choose_backup(agent, plan);
     if ((!is_supervised || supervised_begin_step(agent, &next, &fault)) &&
         agent->callbacks.node(agent, &next, &fault))
         return;

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "node/home/places.h"
+#include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
 
 #define OPENS_MS 120000   /* a node that has nothing to convert answers by then */
@@ -16,6 +17,15 @@ static bool is_on_trial(const struct upgrade_at_height *at_height)
            at_height->plan.height == at_height->trial.plan.height;
 }
 
+/* Returns the last block that nodes can have stored before they run the version on trial. At a
+ * halt-height, SDK 0.50 up to 0.50.9 refuses only the block after it. */
+static uint64_t find_last_old_block(const struct upgrade *upgrade)
+{
+    const struct height_plan *plan = &upgrade->at_height.trial.plan;
+    const struct agreed_record *record = &upgrade->agreed->record;
+    return plan->height + (agreed_is_plan(record, plan) && record->sdk != SDK_EXITS);
+}
+
 bool at_height_has_halted(const struct agent *agent)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
@@ -24,7 +34,8 @@ bool at_height_has_halted(const struct agent *agent)
         return plan->height > 0 && at_height->facts.head == plan->height;
     /* the others do not run it yet either */
     bool first = at_height->trial.plan.height > 0 &&
-                 at_height->facts.head <= at_height->trial.plan.height && !agent->node.halted;
+                 at_height->facts.head <= find_last_old_block(agent->upgrade) &&
+                 !agent->node.halted;
     return at_height->early || height_is_switching(&at_height->machine) ||
            at_height_has_failed(at_height) || first ||
            height_find_due_plan(&at_height->facts).height > 0 || at_height->machine.stands.ms > 0;

@@ -55,6 +55,9 @@ bool plan_is_past(const struct agent *agent, const struct query_plan *plan);
 /* Returns the scheduled plan if it is carried out in this way. Returns NULL otherwise, or if the
  * plan is not known yet. */
 const struct query_plan *plan_find_scheduled(const struct agent *agent, enum upgrade_method way);
+/* Returns the `info` of the upgrade at a height with this name, from the chain or else from
+ * upgrade-info.json; "" if neither has one. It is valid until the next call. */
+const char *plan_read_info(const struct agent *agent, const char *name);
 
 /* --- next_binary.c --- */
 
@@ -97,6 +100,7 @@ struct node_height {
     int64_t answered_ms;      /* when it answered last */
     uint32_t falls;           /* exits since then, while a plan was due */
     bool is_silent;           /* the latest request has failed */
+    bool is_catching_up;      /* by its latest answer */
 };
 
 /* Creates the timer that polls the node's heights. */

@@ -222,6 +222,7 @@ static void on_status_answered(void *owner, const struct rpc_answer *answer)
         bool first = zclock_mono() - node->answered_ms >= NODE_FRESH_MS;
         node->stored = (uint64_t)status.latest_height;
         node->stored_ms = status.latest_time_ms;
+        node->is_catching_up = status.catching_up;
         node->answered_ms = zclock_mono();
         if (is_attempt_launched(&agent->upgrade->halt))
             report_attempt_progress(&agent->upgrade->halt, &status);

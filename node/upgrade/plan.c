@@ -59,3 +59,14 @@ const struct query_plan *plan_find_scheduled(const struct agent *agent, enum upg
     const struct chain_facts *facts = agent_facts(agent);
     return facts->plan_at.known && plan_get_method(&facts->next) == way ? &facts->next : NULL;
 }
+
+const char *plan_read_info(const struct agent *agent, const char *name)
+{
+    static char info[QUERY_INFO_MAX];
+    const struct cosmovisor *tree = &agent->upgrade->program.tree;
+    const struct query_plan *next = plan_find_scheduled(agent, METHOD_AT_HEIGHT);
+    snprintf(info, sizeof info, "%s", next && strcmp(name, next->name) == 0 ? next->info : "");
+    if (!*info && strcmp(upgrade_info_read_plan(tree->home).name, name) == 0)
+        upgrade_info_read_info_field(tree, info, sizeof info);
+    return info;
+}

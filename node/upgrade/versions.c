@@ -124,6 +124,21 @@ static bool can_run_reinit(const struct agent *agent)
     return state == READY_OK || state == READY_UNTRIED;
 }
 
+/* Returns whether the tree's binary for upgrade `name` was downloaded for a plan that this one has
+ * replaced. The files are read, since an agent that starts at the height has not tested it yet. */
+static bool is_binary_outdated(const struct agent *agent, const char *name)
+{
+    const struct next_binary *program = &agent->upgrade->program;
+    if (!program->has_tree || program->is_run_by_command ||
+        !fetch_is_from_plan(&program->tree, name))
+        return false;
+    const struct fetch wanted = {
+        .tree = &program->tree,
+        .name = name,
+        .source = {.info = plan_read_info(agent, name), .checksum = "", .trouble = ""}};
+    return fetch_is_binary_outdated(&wanted);
+}
+
 bool versions_can_install(const struct agent *agent, const char *name)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
@@ -136,8 +151,8 @@ bool versions_can_install(const struct agent *agent, const char *name)
         return image && image->is_container_fit && (*image->id || is_chosen);
     }
     if (get_kind(agent) == VERSIONS_BY_COMMAND)
-        return is_chosen || can_run_reinit(agent);
-    return versions_is_present(agent, name);
+        return is_chosen || (can_run_reinit(agent) && !is_binary_outdated(agent, name));
+    return versions_is_present(agent, name) && !is_binary_outdated(agent, name);
 }
 
 const char *versions_get_target(const struct agent *agent, const char *name)

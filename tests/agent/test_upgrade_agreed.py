@@ -60,6 +60,9 @@ class Case(unittest.TestCase):
         except AssertionError as error:
             raise AssertionError(f"{error}\n{self.read_plan()}\n{self.agent.tail()}") from None
 
+    def wait_concern(self, pattern: str) -> None:
+        poll(lambda: any(re.search(pattern, one["text"]) for one in self.world.status(self.node)["concerns"]), pattern, PATIENCE_S, 0.3)
+
     def wait_working(self) -> None:
         since = self.world.head()
         if self.node == SENTRY:
@@ -214,6 +217,22 @@ class Refusing(Case):
         self.assert_refused(f"upgrade prepare --name v2 --height {FAR}", "has halt-height = 77777 already")
         self.assertFalse(self.world.program_of(0, "v2").exists())
         self.assertEqual(self.read_plan()["state"], "gone")
+
+    def test_a_turn_that_cannot_come_raises_an_alarm(self) -> None:
+        self.begin("dcl")
+        hook = self.net.home / "hook"
+        hook.write_text("#!/bin/sh\n")
+        hook.chmod(0o755)
+        self.world.change(hooks__pre_stop=str(hook))
+        self.world.ready()
+        hook.chmod(0o644)
+        self.prepare(FAR)
+        self.wait_concern("no turn can come.*hooks.pre_stop")
+        self.assertEqual(self.type("pause --reason disk --wait").returncode, 0)
+        self.wait_concern("keeps running in its maintenance; `stagger reboot --end-maintenance`")
+        hook.chmod(0o755)
+        self.assertEqual(self.type("reboot --end-maintenance").returncode, 0)
+        self.wait_state("armed")
 
     def test_a_flag_overrules_the_file(self) -> None:
         self.begin()

@@ -135,6 +135,8 @@ esac
         write_executable(self.dcl / "veto", "")
         self.reach(height)
         self.agent.says("upgrade v1.6.0 is tried again in ")
+        first_backup = list(self.dcl.glob("data-backup-*Z"))
+        self.agent.says("upgrade v1.6.0 is tried again in 2s")
         text = self.told(stands=True, height=height)
         self.assertIn("COSMOVISOR_CUSTOM_PREUPGRADE ended with status 1: no room on /mnt", text)
         self.agent.asked(lambda: f"critical its node is stuck in upgrade v1.6.0: {text.partition(': ')[2]}" in self.news.read_text(),
@@ -143,6 +145,7 @@ esac
         (self.dcl / "veto").unlink()
         self.agent.start()
         self.runs("v1.6.0")
+        self.assertEqual(list(self.dcl.glob("data-backup-*Z")), first_backup, "each try keeps the backup from before the script")
 
         self.reach(self.plan("v1.7.0", 8))
         self.runs("v1.7.0")

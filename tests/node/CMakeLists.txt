@@ -103,6 +103,11 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrappin
     foreach(name IN ITEMS zclock_mono coord_step feed_head feed_view feed_pace feed_look feed_own feed_validator)
         target_link_options(test_agent_store PRIVATE "-Wl,--wrap=${name}")
     endforeach()
+    stagger_test(test_agreed_agent SOURCES test_agreed_agent.c LIBS stagger_node)
+    foreach(name IN ITEMS keeper_get_facts node_height_estimate_head rpc_call runtime_can_switch runtime_falls runtime_has_exited
+            runtime_health runtime_installed runtime_pid runtime_sees_node runtime_traits runtime_version zclock_mono)
+        target_link_options(test_agreed_agent PRIVATE "-Wl,--wrap=${name}")
+    endforeach()
     # An agent in a world of its own: what is not made there is the product's.
     stagger_test(test_incidents SOURCES test_incidents.c incidents_validator.c incidents_network.c incidents_upgrade.c incident_world.c ../coord/member_world.c ../coord/member_chain.c
         LIBS stagger_node)

@@ -75,6 +75,11 @@ struct agreed_summary agreed_summarize(const struct agent *agent)
     return (struct agreed_summary){.record = &no_plan, .trouble = "", .refusal = ""};
 }
 
+void agreed_note_turn_refusal(struct agent *agent, const char *text)
+{
+    (void)agent, (void)text;
+}
+
 json_t *agreed_take_plan(struct agent *agent, const char *name, uint64_t height, bool stays_down,
                          bool only_checks)
 {

@@ -1,0 +1,352 @@
+/* Tests what the agent concludes for an upgrade at a height from a node, a supervisor and a clock that
+ * are fakes. The node's home and the agent's folder are real. */
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* nftw */
+#endif
+
+#include <ftw.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/time.h>
+
+#include <cmocka.h>
+
+#include "node/base/json_value.h"
+#include "node/upgrade/agreed_internal.h"
+#include "node/upgrade/internal.h"
+
+#define HEIGHT 500
+#define FOLDER "agreed-agent-XXXXXX"
+#define V2 "home/cosmovisor/upgrades/v2/bin/"
+
+#define STAND_IN(type, name, result, ...)                                                          \
+    type __wrap_##name(__VA_ARGS__);                                                               \
+    type __wrap_##name(__VA_ARGS__)                                                                \
+    {                                                                                              \
+        return result;                                                                             \
+    }
+#define ANY __attribute__((unused)) const void *any
+
+static struct {
+    int64_t now_ms;
+    enum runtime_health health;
+    bool has_exited;
+    struct keeper_facts keeper;
+    uint64_t head;
+} world;
+
+static char folder[sizeof FOLDER], before[PATH_MAX];
+static struct agent *agent;
+static struct settings *settings;
+static struct agreed_record *record;
+static const struct height_plan plan = {.name = "v2", .height = HEIGHT};
+
+STAND_IN(int64_t, zclock_mono, world.now_ms, void)
+STAND_IN(enum runtime_health, runtime_health, world.health, ANY)
+STAND_IN(bool, runtime_sees_node, world.health == RUNTIME_UP, ANY)
+STAND_IN(bool, runtime_has_exited, world.has_exited, ANY)
+STAND_IN(bool, runtime_can_switch, true, ANY)
+STAND_IN(uint64_t, runtime_falls, 0, ANY)
+STAND_IN(int, runtime_pid, 0, ANY)
+STAND_IN(const struct runtime_driver *, runtime_traits, runtime_driver(settings), ANY)
+STAND_IN(const char *, runtime_installed, "", ANY)
+STAND_IN(const char *, runtime_version, "", ANY)
+STAND_IN(const struct keeper_facts *, keeper_get_facts, &world.keeper, ANY)
+STAND_IN(uint64_t, node_height_estimate_head, world.head, ANY)
+
+uint64_t __wrap_rpc_call(struct rpc *rpc, const char *method, json_t *params, uint32_t endpoint,
+                         rpc_done *done, void *owner);
+uint64_t __wrap_rpc_call(struct rpc *rpc, const char *method, json_t *params, uint32_t endpoint,
+                         rpc_done *done, void *owner)
+{
+    (void)rpc, (void)method, (void)endpoint, (void)done, (void)owner;
+    json_decref(params);
+    return 0;
+}
+
+/* --- the fixture --- */
+
+static void write_file(const char *path, const char *text)
+{
+    FILE *file = fopen(path, "w");
+    assert_non_null(file);
+    fputs(text, file);
+    assert_int_equal(fclose(file), 0);
+}
+
+static void ignore_change(struct agent *changed)
+{
+    (void)changed;
+}
+
+/* Creates an agent with the driver `command`, in a new folder that becomes the working directory. */
+static int set_up_agent(void **state)
+{
+    char config[4 * PATH_MAX], here[PATH_MAX];
+    struct fault fault;
+    (void)state;
+    memcpy(folder, FOLDER, sizeof folder);
+    assert_true(getcwd(before, sizeof before) && mkdtemp(folder) && chdir(folder) == 0 &&
+                getcwd(here, sizeof here));
+    assert_int_equal(mkdir("agent", 0700) | zsys_dir_create("home/config") |
+                         zsys_dir_create("home/data") | zsys_dir_create(V2) |
+                         zsys_dir_create("home/cosmovisor/genesis/bin"),
+                     0);
+    write_file("home/config/app.toml", "halt-height = 500\n");
+    snprintf(config, sizeof config,
+             "[agent]\ndir = %s/agent\n[chain]\nkind = dcl\n[runtime]\ndriver = command\n"
+             "[command]\nstart = true\nstop = true\nreinit = true\n[upgrade]\nat_height = yes\n"
+             "[process]\nname = noded\nhome = %s/home\nlog = %s/node.log\n",
+             here, here, here);
+    settings = settings_create();
+    agent = calloc(1, sizeof *agent);
+    assert_non_null(agent);
+    memset(&world, 0, sizeof world);
+    world.now_ms = 1000000;
+    world.keeper = (struct keeper_facts){.is_known = true};
+    world.health = RUNTIME_UP;
+    agent->settings = settings;
+    agent->loop = zloop_new();
+    agent->callbacks.changed = ignore_change;
+    agent->runtime = (struct runtime *)&world;
+    if (!settings_read_text(settings, "test", config, strlen(config), &fault) ||
+        !upgrade_create(agent, &fault))
+        fail_msg("%s", fault.text);
+    record = &agent->upgrade->agreed->record;
+    return 0;
+}
+
+static int remove_entry(const char *path, const struct stat *about, int kind, struct FTW *place)
+{
+    (void)about, (void)kind, (void)place;
+    return remove(path);
+}
+
+static int tear_down_agent(void **state)
+{
+    (void)state;
+    upgrade_destroy(agent);
+    zloop_destroy(&agent->loop);
+    free(agent);
+    settings_destroy(&settings);
+    assert_int_equal(chdir(before), 0);
+    return nftw(folder, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
+}
+
+static void arm_node(void)
+{
+    *record = (struct agreed_record){.stage = AGREED_PLANNED,
+                                     .plan = plan,
+                                     .stays_down = true,
+                                     .sdk = SDK_EXITS,
+                                     .written = HEIGHT,
+                                     .loaded = HEIGHT,
+                                     .proof = PROOF_START};
+}
+
+static void poll_after(int64_t ms)
+{
+    world.now_ms += ms;
+    agreed_poll(agent, true);
+}
+
+/* Lets the node report this block, a second later. */
+static void answer_with(uint64_t block)
+{
+    struct node_height *node = &agent->upgrade->node;
+    node->answered_ms = world.now_ms += 1000;
+    world.head = node->stored = node->applied = block;
+}
+
+/* Asks for the plan as `prepare` does, and expects this refusal; "" for none. */
+static void expect_prepare(uint64_t height, const char *code)
+{
+    agent->upgrade->agreed->watch.heard_ms = world.now_ms;
+    json_t *answer = agreed_take_plan(agent, "v2", height, false, false);
+    assert_string_equal(in_text(answer, "code"), code);
+    json_decref(answer);
+}
+
+/* --- arming --- */
+
+static void only_a_real_start_arms_the_node(void **state)
+{
+    struct start_facts facts = {.is_at_halt_height = false};
+    struct fault why;
+    (void)state;
+    arm_node();
+    record->loaded = 0;
+    poll_after(1000);
+    agreed_take_start_answer(agent, START_NOW, &why); /* the gate has found it running */
+    assert_int_equal(record->loaded, 0);
+    agreed_add_start_facts(agent, &facts);
+    agreed_take_start_answer(agent, START_NOW, &why);
+    assert_int_equal(record->loaded, HEIGHT);
+}
+
+static void a_container_that_has_crashed_unseen_is_restarted(void **state)
+{
+    (void)state;
+    arm_node();
+    snprintf(record->policy, sizeof record->policy, "always");
+    world.health = RUNTIME_DOWN;
+    world.has_exited = world.keeper.has_crashed = true;
+    poll_after(1000);
+    assert_false(agreed_needs_restart(agent)); /* its output might yet show a halt */
+    world.keeper.has_crashed = false;
+    poll_after(60000);
+    assert_false(agreed_needs_restart(agent));
+    world.keeper.has_crashed = true;
+    poll_after(1000);
+    assert_true(agreed_needs_restart(agent));
+}
+
+/* --- the halt --- */
+
+/* Prints the halt's line after an answer from far below the height, and then ends the node. */
+static void exit_with_halt_line(bool is_catching_up)
+{
+    arm_node();
+    agent->upgrade->node.is_catching_up = is_catching_up;
+    answer_with(HEIGHT - 300);
+    write_file("node.log", "INF halting node per configuration height=500 time=0\n");
+    poll_after(500);
+    world.health = RUNTIME_DOWN;
+    poll_after(1000);
+}
+
+static void a_node_that_catches_up_can_halt_between_two_answers(void **state)
+{
+    (void)state;
+    exit_with_halt_line(true);
+    assert_int_equal(record->stage, AGREED_HALTED);
+}
+
+static void a_node_in_sync_cannot(void **state)
+{
+    (void)state;
+    exit_with_halt_line(false);
+    assert_int_equal(record->stage, AGREED_PLANNED);
+}
+
+static void a_line_from_before_an_answer_is_no_halt(void **state)
+{
+    (void)state;
+    arm_node();
+    agent->upgrade->node.is_catching_up = true;
+    write_file("node.log", "INF halting node per configuration height=500 time=0\n");
+    for (uint64_t block = 100; block < 102; block++) {
+        answer_with(block);
+        poll_after(0);
+    }
+    world.health = RUNTIME_DOWN;
+    poll_after(1000);
+    assert_int_equal(record->stage, AGREED_PLANNED);
+}
+
+static void a_halt_by_hand_is_taken_over(void **state)
+{
+    (void)state;
+    world.health = RUNTIME_DOWN;
+    write_file("home/data/priv_validator_state.json", "{\"height\":\"501\"}");
+    expect_prepare(HEIGHT, "past");
+    world.keeper.restarts = true;
+    write_file("home/data/priv_validator_state.json", "{\"height\":\"500\"}");
+    expect_prepare(HEIGHT, "");
+    assert_int_equal(record->stage, AGREED_HALTED);
+}
+
+static void a_plan_is_dropped_after_an_upgrade_by_hand(void **state)
+{
+    (void)state;
+    arm_node();
+    record->stage = AGREED_HALTED;
+    write_file("home/config/app.toml", "halt-height = 0\n");
+    answer_with(HEIGHT + 10);
+    poll_after(0);
+    assert_false(agreed_is_plan(record, &plan));
+    assert_int_equal(record->written, 0);
+}
+
+/* --- the switch --- */
+
+static void a_switch_that_runs_is_neither_moved_nor_cancelled(void **state)
+{
+    (void)state;
+    arm_node();
+    record->stage = AGREED_HALTED;
+    agent->upgrade->at_height.machine.change.step = STEP_REINIT;
+    expect_prepare(HEIGHT + 100, "busy");
+    json_t *refusal = agreed_refuse_cancel(agent);
+    assert_non_null(strstr(in_text(refusal, "text"), "is being installed"));
+    json_decref(refusal);
+    record->stage = AGREED_INSTALLED;
+    refusal = agreed_refuse_cancel(agent);
+    assert_non_null(strstr(in_text(refusal, "text"), "v2 is installed"));
+    json_decref(refusal);
+}
+
+static void a_past_plan_is_not_pending_during_a_later_switch(void **state)
+{
+    (void)state;
+    write_file("home/data/upgrade-info.json", "{\"name\":\"v1\",\"height\":100}");
+    switch_record_begin(&agent->upgrade->at_height.record, &plan);
+    assert_int_equal(versions_read_pending(agent, false).height, 0);
+    struct height_facts *facts = &agent->upgrade->at_height.facts;
+    *facts = (struct height_facts){.asked.height = 100, .shown = HEIGHT, .halted = true};
+    supervised_add_facts(agent);
+    assert_false(facts->halted); /* nor does a halt-height make it due */
+}
+
+static void the_binary_of_a_replaced_plan_is_not_installed(void **state)
+{
+    (void)state;
+    write_file("home/data/upgrade-info.json",
+               "{\"name\":\"v2\",\"height\":500,\"info\":\"https://127.0.0.1:9/second\"}");
+    write_file(V2 "noded", "#!/bin/sh\n");
+    assert_int_equal(chmod(V2 "noded", 0755), 0);
+    write_file(V2 ".plan", ":https://127.0.0.1:9/first\n");
+    assert_false(versions_can_install(agent, "v2"));
+    agent->upgrade->program.kind = VERSIONS_IN_TREE;
+    assert_false(versions_can_install(agent, "v2"));
+    /* The operator copies a binary over it. */
+    assert_int_equal(utimes(V2 ".plan", (struct timeval[2]){{.tv_sec = 1}, {.tv_sec = 1}}), 0);
+    assert_true(versions_can_install(agent, "v2"));
+}
+
+static void the_chain_is_halted_at_the_block_that_old_nodes_have_stored(void **state)
+{
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    (void)state;
+    at_height->plan = at_height->trial.plan = plan;
+    at_height->facts.head = HEIGHT + 1;
+    assert_false(at_height_has_halted(agent)); /* after a voted plan, that is a new block */
+    *record = (struct agreed_record){.stage = AGREED_INSTALLED, .plan = plan, .sdk = SDK_STAYS};
+    assert_true(at_height_has_halted(agent));
+    at_height->facts.head++;
+    assert_false(at_height_has_halted(agent));
+}
+
+#define WITH_AGENT(test) cmocka_unit_test_setup_teardown(test, set_up_agent, tear_down_agent)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        WITH_AGENT(only_a_real_start_arms_the_node),
+        WITH_AGENT(a_container_that_has_crashed_unseen_is_restarted),
+        WITH_AGENT(a_node_that_catches_up_can_halt_between_two_answers),
+        WITH_AGENT(a_node_in_sync_cannot),
+        WITH_AGENT(a_line_from_before_an_answer_is_no_halt),
+        WITH_AGENT(a_halt_by_hand_is_taken_over),
+        WITH_AGENT(a_plan_is_dropped_after_an_upgrade_by_hand),
+        WITH_AGENT(a_switch_that_runs_is_neither_moved_nor_cancelled),
+        WITH_AGENT(a_past_plan_is_not_pending_during_a_later_switch),
+        WITH_AGENT(the_binary_of_a_replaced_plan_is_not_installed),
+        WITH_AGENT(the_chain_is_halted_at_the_block_that_old_nodes_have_stored),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
