@@ -157,10 +157,12 @@ static const char *within_turn(const struct agent *agent, json_t *reasons)
     return NULL;
 }
 
-/* Nobody leaves a chain that stands, and no block could take us back. */
+/* Nobody leaves a chain that stands, and no block could take us back. An agent whose node is
+ * stopped might have no other source of blocks, so silence shows nothing then. */
 static void look_at_silence(const struct agent *agent, json_t *reasons)
 {
-    int64_t silent_ms = agent_silent_ms(agent, STILL_MS);
+    bool is_stopped = agent_is_away(agent) && agent->core.memory.step != STEP_STOP;
+    int64_t silent_ms = is_stopped ? 0 : agent_silent_ms(agent, STILL_MS);
     if (agent->follow.halted)
         agent_add_reason(reasons,
                          reason_format("upgrade", true,

@@ -14,6 +14,7 @@
 #include "node/state/permit.h"
 
 #define FIRST_DRAW 512
+#define HOUR_MS 3600000
 
 /* Asks `ok-to-stop`, and asserts the answer `yes`, the reason `code` unless that is NULL, and a
  * text that contains `part`. */
@@ -62,6 +63,10 @@ static void a_pause_is_over_when_the_node_is_started(void **state)
     desk_changed();
     desk_expect_answer(&probe, true, "out");
     expect_ok_to_stop_answer(true, NULL, "the node is stopped");
+    desk_world.now.ms += HOUR_MS; /* without chain.others, the agent sees no more blocks */
+    assert_true(agent_silent_ms(desk_agent, 0) > 0);
+    expect_ok_to_stop_answer(true, NULL, "the node is stopped");
+    desk_world.now.ms -= HOUR_MS;
     json_t *object = desk_ask("{\"command\":\"unpause\"}\n");
     assert_true(json_is_true(json_object_get(object, "ok")));
     json_decref(object);
