@@ -285,11 +285,16 @@ static void node_tell(const struct settings *settings)
 static void setting_write(const struct setting_row *row)
 {
     char expected[VALUE_EXPECTED_MAX], help[600];
-    setting_expected(row, expected);
+    struct setting_row as_flag = *row;
+    if (row->kind == SETTING_IS_SECRET) { /* a flag takes no secret itself, not even a URL */
+        as_flag.max = 0;
+        as_flag.argument = "FILE";
+    }
+    setting_expected(&as_flag, expected);
     snprintf(help, sizeof help, "%s: %s%s%s [%s.%s]", row->help, expected,
              row->fallback ? ", default " : "", row->fallback ? row->fallback : "", row->section,
              row->key);
-    option_help(stdout, row->flag, row->argument, help);
+    option_help(stdout, row->flag, as_flag.argument, help);
 }
 
 static void help_write(const struct reading *reading)

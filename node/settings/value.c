@@ -289,6 +289,11 @@ static bool kind_parse(const struct setting_row *row, const char *text, enum set
         break;
     case SETTING_IS_SECRET:
         good = secret_is_good(row, text, source);
+        if (!good && row->max == SECRET_URL && source == SETTING_FROM_FLAG &&
+            !settings_secret_is_path(text))
+            return fault_set(fault,
+                             "the URL is a secret, and other users can see a command line; "
+                             "write it into a file, and pass a path that begins with / or ./");
         break;
     default:
         good = value_read(&rule, text, value->number);
