@@ -24,5 +24,5 @@ stagger_secrets_prefix: /etc/stagger/
 #   stagger_upgrade: {name: v22, file: files/gaiad, checksum: "sha256:HEX"}
 stagger_upgrade: {}
 
-# How many seconds an agent has to answer after its start, and a node that it takes over to be in sync again.
+# How many seconds an agent has to answer after its start, and a node that it takes over to be in sync again; as many for a validator to connect to it.
 stagger_patience: 600

@@ -58,6 +58,23 @@
 - name: Note the hosts that have got this far
   ansible.builtin.set_fact:
     stagger_hosts: "{{ ansible_play_batch }}"
+    stagger_is_due: "{{ stagger_takes_over }}"
+
+# An earlier run might have ended because a node did not come back.
+- name: Before any takeover, wait for the nodes that have an agent already
+  when: not stagger_takes_over and stagger_hosts | map('extract', hostvars, 'stagger_is_due') | map('bool') | select | list | length > 0
+  block:
+    - name: Find out whether the agent is enabled
+      ansible.builtin.command:
+        argv: [systemctl, is-enabled, "{{ stagger_service }}"]
+      check_mode: false
+      register: stagger_enabled
+      changed_when: false
+      failed_when: false
+
+    - name: Wait for its node
+      ansible.builtin.include_tasks: await_node.yml
+      when: stagger_enabled.rc == 0
 
 # This restarts the node without a turn, as there is no agent yet. An include for each host makes them go one after another.
 - name: Take over nodes from their units, one host at a time

@@ -1,0 +1,42 @@
+"""python3 check_link.py COMMAND...
+
+Fails if the node is a sentry of a group with validators, and none of them lists it as a peer. The command is `stagger status --json`.
+"""
+import json
+import subprocess
+import sys
+import urllib.request
+
+
+def ask_node(member, method):
+    """Returns the result of a member's RPC, or an empty one. Like the agent, it uses no proxy."""
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    try:
+        with opener.open(member["url"].rstrip("/") + "/" + method, timeout=10) as answer:
+            return json.load(answer)["result"]
+    except (OSError, ValueError, KeyError) as error:
+        print(f"{member['url']}: {error}", file=sys.stderr)
+        return {}
+
+
+def main():
+    status = json.loads(subprocess.check_output(sys.argv[1:]))
+    members = (status.get("group") or {}).get("members", [])
+    validators = [member for member in members if member["validator"]]
+    own = next((member for member in members if member["me"]), None)
+    if status.get("validator") or not validators or own in validators:
+        return
+    if not own:
+        sys.exit("no address in group.members leads to this node")
+    if any("***" in member["url"] for member in (own, *validators)):
+        print("the connection is not checked, as `status` hides the secret in a member's address")
+        return
+    node_id = ask_node(own, "status").get("node_info", {}).get("id")
+    for validator in validators:
+        if any(peer["node_info"]["id"] == node_id for peer in ask_node(validator, "net_info").get("peers") or []):
+            return
+    sys.exit("no validator of the group is connected to this sentry: check its persistent_peers")
+
+
+if __name__ == "__main__":
+    main()
