@@ -96,9 +96,27 @@ static bool read_validators(const struct settings *settings, struct group_list *
     return true;
 }
 
-static bool check_keep(const struct settings *settings, const struct group_terms *terms,
+static uint32_t count_sentries(const struct group_list *list)
+{
+    uint32_t sentries = 0;
+    for (uint32_t i = 0; i < list->terms.count; i++)
+        sentries += !list->is_validator[i];
+    return sentries;
+}
+
+/* Returns whether the validators share a signer, so that only they count for each other, and are
+ * too few for one of them to go. */
+static bool has_too_few_partners(const struct settings *settings, const struct group_list *list)
+{
+    uint32_t validators = list->terms.count - count_sentries(list);
+    return settings_bool(settings, SETTING_RUNTIME_SIGNS_ON) && validators > 1 &&
+           validators <= list->terms.keep;
+}
+
+static bool check_keep(const struct settings *settings, const struct group_list *list,
                        struct fault *fault)
 {
+    const struct group_terms *terms = &list->terms;
     if (terms->count == 1)
         return settings_refuse(settings, SETTING_GROUP_MEMBERS, fault,
                                "it has one node, which could never be stopped; list all nodes of "
@@ -108,6 +126,11 @@ static bool check_keep(const struct settings *settings, const struct group_terms
                                "no node could ever be stopped: each of the %" PRIu32 " members has "
                                "only %" PRIu32 " others; lower it, or add to group.members",
                                terms->count, terms->count - 1);
+    if (has_too_few_partners(settings, list) && count_sentries(list) <= terms->keep)
+        return settings_refuse(settings, SETTING_GROUP_KEEP, fault,
+                               "no node could ever be stopped: with runtime.signs_on, only "
+                               "group.validators count for each other, and only sentries for a "
+                               "sentry; lower it, or add to group.members");
     return true;
 }
 
@@ -162,8 +185,7 @@ bool group_list_read(const struct settings *settings, struct group_list *list, s
     bool is_good = read_members(settings, list, fault) && read_validators(settings, list, fault);
     if (is_good && list->terms.count > 0)
         is_good =
-            check_keep(settings, &list->terms, fault) &&
-            check_grace(settings, &list->terms, fault) &&
+            check_keep(settings, list, fault) && check_grace(settings, &list->terms, fault) &&
             parse_url(settings, SETTING_CHAIN_NODE, settings_text(settings, SETTING_CHAIN_NODE),
                       &list->urls[GROUP_OWN], fault);
     if (!is_good)
@@ -231,17 +253,18 @@ void group_list_note_doubts(const struct settings *settings, const struct group_
                             void (*note)(void *owner, const char *line), void *owner)
 {
     char text[FAULT_MAX], line[FAULT_MAX + 16];
-    uint32_t sentries = 0;
+    uint32_t sentries = count_sentries(list);
     if (list->terms.count == 0) {
         if (settings_bool(settings, SETTING_RUNTIME_SIGNS_ON))
             note(owner, "runtime.signs_on: without a group, nothing keeps the nodes that sign for "
                         "this validator from stopping together; list them in group.members");
         return;
     }
-    for (uint32_t i = 0; i < list->terms.count; i++)
-        sentries += !list->is_validator[i];
+    if (has_too_few_partners(settings, list))
+        note(owner, "group.keep: no validator can ever be stopped, as with runtime.signs_on only "
+                    "group.validators count for each other; lower it, or add one");
     if (sentries > 0 && sentries <= list->terms.keep)
-        note(owner, "group.keep: only the validators can ever be stopped, as a validator does not "
+        note(owner, "group.keep: no sentry can ever be stopped, as a validator does not "
                     "count for its sentries; lower it, or add a sentry");
     const char *doubt = find_doubt_about_stop(settings, &list->terms, text);
     if (doubt) {

@@ -18,7 +18,7 @@ from tests.support.gossip_net import free_ports
 from tests.support.net import STAGGER, need_stagger, poll
 
 SLOT_S, TRIAL_S = 10, 3
-A, B, C = (f"http://10.0.0.{number}:26657" for number in (1, 2, 3))
+A, B, C, D, E = (f"http://10.0.0.{number}:26657" for number in range(1, 6))
 
 
 def setUpModule():
@@ -44,6 +44,12 @@ class Settings(unittest.TestCase):
         self.expect(1, "could never be stopped", f"[group]\nmembers = {A}")
         self.expect(1, "is listed twice", f"[group]\nmembers = {A}, tcp://10.0.0.1:26657/")
 
+    def test_nodes_behind_a_signer_count_only_for_each_other(self):
+        text = f"[runtime]\nsigns_on = yes\n[group]\nkeep = 2\nvalidators = {A}, {B}\nmembers = {A}, {B}, {C}, {D}"
+        self.expect(1, "no node could ever be stopped", text)
+        self.expect(0, "no validator can ever be stopped", f"{text}, {E}")
+        self.expect(0, "no sentry can ever be stopped", text.replace("yes", "no"))
+
     def test_a_list_that_cannot_be_the_same_everywhere_is_refused(self):
         self.expect(1, "http://localhost:26657 means a different node on each host", f"[group]\nmembers = {A}, http://localhost:26657, {C}")
         self.expect(1, "is not among group.members", f"[group]\nmembers = {A}, {B}\nvalidators = {C}")
@@ -57,7 +63,7 @@ class Settings(unittest.TestCase):
     def test_doubts_are_noted(self):
         self.expect(0, "runtime.signs_on: without a group", "[runtime]\nsigns_on = yes")
         self.assertNotIn("without a group", self.check(f"[runtime]\nsigns_on = yes\n[group]\nmembers = {A} {B}")[1])
-        self.expect(0, "only the validators can ever be stopped", f"[group]\nmembers = {A}, {B}\nvalidators = {A}")
+        self.expect(0, "no sentry can ever be stopped", f"[group]\nmembers = {A}, {B}\nvalidators = {A}")
 
 
 class Downtimes(threading.Thread):
