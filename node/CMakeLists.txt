@@ -171,6 +171,7 @@ add_library(stagger_node STATIC
     command/gossip_key.c
     command/host.c
     command/host_agent.c
+    command/host_group.c
     command/host_pause.c
     command/keys.c
     command/keys_new.c

@@ -1,7 +1,9 @@
 #include "node/command/control.h"
 
+#include <czmq.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <string.h>
 
 #include "node/base/disk.h"
@@ -12,6 +14,10 @@
 
 #define WHO_MAX 200
 #define QUIET_MS 2000 /* after which an agent that says nothing is asked whether it still answers */
+#define READING "reading blocks" /* how `waiting_for` begins while nothing else is in the way */
+#define READING_MS 60000
+#define READING_STEP_MS 15000 /* an agent that reports no progress for so long is not waited for */
+#define READING_AGAIN_MS 200
 
 const enum setting control_settings[] = {SETTING_AGENT_DIR, SETTING_AGENT_CONTROL, SETTING_COUNT};
 
@@ -141,6 +147,38 @@ static bool is_question(const json_t *request)
     return strstr(questions, word) != NULL;
 }
 
+/* Returns whether the agent takes no commands only because it is still reading blocks. */
+static bool is_only_reading(const json_t *status)
+{
+    return !*in_text(status, "state") && strcmp(in_text(status, "stage"), "reading") == 0 &&
+           strncmp(in_text(status, "waiting_for"), READING, strlen(READING)) == 0;
+}
+
+/* Replaces *status by newer ones for as long as the agent is only reading blocks, within limits.
+ * Nothing is requested yet, so Ctrl-C must not claim that. */
+static enum control_heard await_reading(const struct control_talk *talk, json_t **status,
+                                        struct fault *fault)
+{
+    bool is_hurried = talk->timeout_ms > 0 && talk->timeout_ms < READING_MS;
+    int64_t moved_ms = zclock_mono();
+    int64_t until_ms = moved_ms + (is_hurried ? talk->timeout_ms : READING_MS);
+    enum control_heard heard = CONTROL_HEARD;
+    struct sigaction before;
+    (void)sigaction(SIGINT, &(struct sigaction){.sa_handler = SIG_DFL}, &before);
+    stderr_say(talk->command, "note: waiting, since the agent is still reading blocks");
+    while (is_only_reading(*status) && zclock_mono() < until_ms &&
+           zclock_mono() - moved_ms < READING_STEP_MS) {
+        json_t *earlier = *status;
+        zclock_sleep(READING_AGAIN_MS);
+        heard = control_status(talk->settings, talk->command, status, fault);
+        if (strcmp(in_text(earlier, "waiting_for"), in_text(*status, "waiting_for")) != 0)
+            moved_ms = zclock_mono();
+        json_decref(earlier);
+    }
+    (void)sigaction(SIGINT, &before, NULL);
+    return heard;
+}
+
 /* Asks who is there first, so that no command is obeyed by the wrong agent, or days later by one that hangs now. */
 static enum command_status meet(const struct control_talk *talk, const char *path,
                                 const json_t *request, char who[WHO_MAX])
@@ -148,6 +186,8 @@ static enum command_status meet(const struct control_talk *talk, const char *pat
     json_t *status;
     struct fault fault;
     enum control_heard heard = control_status(talk->settings, talk->command, &status, &fault);
+    if (heard == CONTROL_HEARD && talk->awaits_reading && is_only_reading(status))
+        heard = await_reading(talk, &status, &fault);
     if (heard != CONTROL_HEARD) {
         bool hangs = heard == CONTROL_TIMEOUT && !is_question(request);
         stderr_say(talk->command, "%s%s", fault.text, hangs ? "; nothing was started" : "");

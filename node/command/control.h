@@ -16,9 +16,10 @@ extern const enum setting control_settings[];
 struct control_talk {
     const char *command;
     const struct settings *settings;
-    bool json;          /* print what comes instead of telling it */
-    int64_t timeout_ms; /* 0: as long as it takes */
-    bool names;         /* say which validator has answered */
+    bool json;           /* print what comes instead of telling it */
+    int64_t timeout_ms;  /* 0: as long as it takes */
+    bool names;          /* say which validator has answered */
+    bool awaits_reading; /* wait a while for an agent that is only reading blocks */
     void *owner;
     void (*more)(void *owner, const json_t *object); /* news, unless json */
     void (*answer)(void *owner, const json_t *object);

@@ -14,7 +14,6 @@
 #include "node/base/spawn.h"
 #include "node/command/host_pause.h"
 
-#define USUAL_PATIENCE_MS 600000
 #define USUAL_REBOOT_COMMAND "systemctl reboot"
 #define DAY_MS INT64_C(86400000)
 #define PROGRAM_MS 60000
@@ -128,8 +127,6 @@ static bool check_services_enabled(const struct host_pause *pause, struct fault 
 
 static enum command_status take_all_out(struct wishes *wishes)
 {
-    if (wishes->pause.patience_ms == 0)
-        wishes->pause.patience_ms = USUAL_PATIENCE_MS;
     host_pause_hold_signals();
     return host_pause_take_all_out(&wishes->pause);
 }
@@ -229,7 +226,8 @@ static const struct command_option options[] = {
      offsetof(struct wishes, pause.expected_ms), .only = REBOOT | PAUSE,
      .rule = {VALUE_DURATION, 1, 29 * DAY_MS, NULL}},
     {"patience", "TIME",
-     "how long a node that is out waits for the other chains, before all return; default 10m",
+     "how long a node that is out waits for the other chains, before all return; default 10m, "
+     "and longer if a node is in a group",
      offsetof(struct wishes, pause.patience_ms), .only = REBOOT | PAUSE,
      .rule = {VALUE_DURATION, 1, DAY_MS, NULL}},
     {"reboot-command", "COMMAND", "the command that reboots; default " USUAL_REBOOT_COMMAND,

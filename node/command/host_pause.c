@@ -9,10 +9,12 @@
 #include "node/base/packages.h"
 #include "node/base/shell.h"
 #include "node/command/host_agent.h"
+#include "node/command/host_group.h"
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
 
 #define ROUND_MS 1000
+#define USUAL_PATIENCE_MS 600000
 #define UNPAUSE_MS 60000 /* an agent that restarts or is in a step takes commands again by then */
 #define REBOOT_PREFIX "host reboot: "
 #define PAUSE_PREFIX "host pause: "
@@ -227,9 +229,9 @@ static enum host_wave choose_wave(const json_t *status, const json_t *outlook)
 }
 
 /* Learns from each agent whether it is in a maintenance, and whether its turn would come at once.
- * The pauses of a `host reboot` that was killed are taken over. Returns false if an agent does not
- * answer (H1). */
-static bool meet_members(struct host_pause *pause)
+ * The pauses of a `host reboot` that was killed are taken over. Each status is appended to
+ * `statuses`. Returns false if an agent does not answer (H1). */
+static bool meet_members(struct host_pause *pause, json_t *statuses)
 {
     bool all_answer = true;
     for (struct host_member *one = pause->members; one < pause->members + pause->count; one++) {
@@ -245,9 +247,42 @@ static bool meet_members(struct host_pause *pause)
                       in_text(status, "operator_reason"));
         all_answer = all_answer && outlook;
         json_decref(outlook);
-        json_decref(status);
+        json_array_append_new(statuses, status);
     }
     return all_answer;
+}
+
+/* Sets the patience, unless the operator has, so that it covers the slowest group. Returns false,
+ * and says why, if a group would never let all nodes be down within it (H1). */
+static bool allow_for_groups(struct host_pause *pause, const json_t *statuses)
+{
+    char most[INPUT_DURATION_MAX];
+    int64_t longest_ms = 0;
+    for (uint32_t i = 0; i < pause->count; i++) {
+        const char *name = pause->members[i].name;
+        const struct host_group_needs needs =
+            host_group_judge(json_array_get(statuses, i), statuses);
+        if (needs.keeps_too_few) {
+            stderr_say(pause->command,
+                       "nothing was paused: the group of %s has fewer than group.keep members on "
+                       "other hosts that can take its place; move one, or lower that",
+                       name);
+            return false;
+        }
+        if (pause->patience_ms > 0 && pause->patience_ms <= needs.least_ms) {
+            input_duration_text(needs.most_ms, most);
+            stderr_say(pause->command,
+                       "nothing was paused: the group of %s has several nodes here, and can take "
+                       "%s to let all of them go; raise --patience, or leave it out",
+                       name, most);
+            return false;
+        }
+        if (needs.most_ms > longest_ms)
+            longest_ms = needs.most_ms;
+    }
+    if (pause->patience_ms == 0)
+        pause->patience_ms = USUAL_PATIENCE_MS + longest_ms;
+    return true;
 }
 
 static uint32_t count_members_in(const struct host_pause *pause)
@@ -385,12 +420,18 @@ static enum command_status await_all_out(struct host_pause *pause)
 
 enum command_status host_pause_take_all_out(struct host_pause *pause)
 {
-    if (!meet_members(pause)) {
+    json_t *statuses = json_array();
+    bool all_answer = meet_members(pause, statuses);
+    bool is_possible = all_answer && allow_for_groups(pause, statuses);
+    json_decref(statuses);
+    if (!all_answer) {
         stderr_say(pause->command,
                    "nothing was paused, since not every agent answers; to leave one out, name the "
                    "configurations of the others after the command");
         return COMMAND_NO_NETWORK;
     }
+    if (!is_possible)
+        return COMMAND_REFUSED;
     enum command_status status = await_all_out(pause);
     if (status != COMMAND_DONE)
         host_pause_undo(pause);

@@ -4,7 +4,7 @@
  *                          |   a refusal, a signal, the patience, the timeout   |
  *                          +-----------------> end our pauses <-----------------+
  *
- *   H1 nothing is paused unless every agent has answered.
+ *   H1 nothing is paused unless every agent has answered, and no group rules it out.
  *   H2 a node is down for another chain's sake for at most the patience, and its agent has checked
  *      that time against jail and upgrades when it accepted the pause.
  *   H3 only pauses that this command has asked for are ended. Someone else's maintenance is waited
@@ -38,8 +38,8 @@ struct host_member {
 struct host_pause {
     const char *command, *reason;
     int64_t expected_ms; /* 0: each agent's own */
-    int64_t patience_ms;
-    int64_t timeout_ms; /* 0: none */
+    int64_t patience_ms; /* 0: host_pause_take_all_out() chooses it */
+    int64_t timeout_ms;  /* 0: none */
     bool until_boot;
     uint32_t count;
     struct host_member members[HOST_AGENTS_MAX];

@@ -221,6 +221,7 @@ static int say(struct command_call *call)
         .json = wishes->json,
         .timeout_ms = wishes->timeout_ms,
         .names = !wishes->json,
+        .awaits_reading = (command->bit & (PAUSE | REBOOT)) != 0,
         .owner = &teller,
         .more = tell_more,
         .answer = tell_answer,

@@ -155,10 +155,25 @@ static enum check_level print_check_line(FILE *out, const json_t *status, const 
     return worst;
 }
 
+/* Turns an OK into a warning while the agent takes no commands, unless its node is known to be a
+ * validator. Scripts wait for OK before they send one. */
+static void warn_of_start(json_t *list, const json_t *status)
+{
+    const json_t *validator = json_object_get(status, "validator");
+    char text[LINE_MAX_BYTES];
+    if (!validator || json_is_true(validator) || *in_text(status, "state") ||
+        get_concern_level(json_array_get(list, 0)) != CHECK_OK)
+        return;
+    text_fit(text, sizeof text, "its agent is not ready: %s", in_text(status, "state_sentence"));
+    json_array_clear(list);
+    add_concern_if(list, true, "warning", text);
+}
+
 enum check_level status_check(FILE *out, const json_t *status)
 {
     const json_t *told = json_object_get(status, "concerns");
-    json_t *list = json_is_array(told) ? json_incref((json_t *)told) : derive_concerns(status);
+    json_t *list = json_is_array(told) ? json_deep_copy(told) : derive_concerns(status);
+    warn_of_start(list, status);
     enum check_level worst = print_check_line(out, status, list);
     json_decref(list);
     return worst;
