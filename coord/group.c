@@ -92,6 +92,21 @@ static bool spans_trial(const struct group_watch *group, const struct group_memb
     return instant_since(member->look.asked, since) >= group->terms.trial_ms;
 }
 
+/* Takes note of a member that goes down again before it is steady. Only a closed port counts, as a
+ * node that is starting can be slow to answer. */
+static void track_falls(struct group_member *member)
+{
+    if (member->health == GROUP_CLOSED && member->was_open) {
+        if (member->fell.ms != 0)
+            member->relapse = (struct group_relapse){member->fell, member->doubted};
+        member->fell = member->look.answered;
+    }
+    if (member->doubted.ms == INSTANT_NEVER.ms)
+        member->fell.ms = 0;
+    if (member->health != GROUP_SILENT)
+        member->was_open = has_answered(member);
+}
+
 void group_see_member(struct group_watch *group, uint32_t index, const struct group_look *look)
 {
     assert(index < group->terms.count || index == GROUP_OWN);
@@ -110,6 +125,7 @@ void group_see_member(struct group_watch *group, uint32_t index, const struct gr
         member->doubted = INSTANT_NEVER;
     else if (member->doubted.ms == INSTANT_NEVER.ms)
         member->doubted = look->answered;
+    track_falls(member);
 }
 
 /* --- what follows for one member --- */
@@ -240,6 +256,21 @@ static bool find_odd_clock(const struct group_watch *group, const struct group_r
         const struct group_member *member = &group->members[i];
         if (has_answered(member) && !does_clock_agree(group, request, &member->look))
             return name_obstacle(answer, GROUP_WAIT_CLOCK, i);
+    }
+    return false;
+}
+
+/* A member that has gone down twice since the operator asked might have tried the same version, and
+ * rolled it back. One that had not been steady for long by then is forgiven, or a node that keeps
+ * crashing would hold up every version. */
+static bool find_relapse(const struct group_watch *group, const struct group_request *request,
+                         struct group_answer *answer)
+{
+    for (uint32_t i = 0; request->installs && i < group->terms.count; i++) {
+        const struct group_relapse *relapse = &group->members[i].relapse;
+        if (i != group->self && relapse->began.ms > request->repeated.ms &&
+            instant_since(request->repeated, relapse->doubted) < group->terms.lost_ms)
+            return name_obstacle(answer, GROUP_WAIT_RELAPSE, i);
     }
     return false;
 }
@@ -391,7 +422,8 @@ static struct group_answer decide_for_member(const struct group_watch *group,
         answer.reason = GROUP_TOO_SMALL;
         return answer;
     }
-    if (find_odd_clock(group, request, &answer) || find_too_few(group, request, &census, &answer) ||
+    if (find_odd_clock(group, request, &answer) || find_relapse(group, request, &answer) ||
+        find_too_few(group, request, &census, &answer) ||
         find_member_in_turn(group, request, &census, &answer) ||
         find_missing_link(group, &census, &oldest, &answer))
         return answer;

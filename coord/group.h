@@ -51,6 +51,12 @@ struct group_look {
     bool is_new_node;    /* a different node answered last time */
 };
 
+/* A member's port has closed, it has answered, and its port has closed again before it was steady. */
+struct group_relapse {
+    struct instant began;   /* the first of the two; 0: there was no relapse */
+    struct instant doubted; /* since when it had not been steady */
+};
+
 struct group_member {
     /* The caller sets these. */
     bool is_validator;
@@ -64,6 +70,9 @@ struct group_member {
     struct instant since;         /* it has been in sync, or not, without a break */
     struct instant answers_since; /* without a break */
     struct instant doubted;       /* since when it is not steady; INSTANT_NEVER: it was lately */
+    struct instant fell;          /* its port last closed, if it has not been steady since; 0: no */
+    struct group_relapse relapse; /* the latest */
+    bool was_open;                /* it has answered since its port was last closed */
 };
 
 struct group_watch {
@@ -110,6 +119,7 @@ enum group_reason {
     GROUP_WAIT_TRIAL,   /* it is in sync, and not steady yet */
     GROUP_WAIT_TURN,    /* it is down, and not lost yet */
     GROUP_WAIT_SUSPECT, /* it is lost, perhaps to the version that is to be installed */
+    GROUP_WAIT_RELAPSE, /* it went down twice, as after a failed trial of that version */
     GROUP_WAIT_KEEP,    /* it is down, and too few are left without it */
     GROUP_WAIT_LINK,    /* `validator` is not connected to it */
     GROUP_WAIT_PEERS,   /* it is a validator whose connections are not known */

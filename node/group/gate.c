@@ -85,7 +85,7 @@ bool group_is_waited_for(const struct agent *agent, enum group_reason reason)
     bool is_queued = m->state == COORD_JOINING || m->state == COORD_WAITING;
     if (agent->group->stop.waits)
         return !group_allows(reason);
-    if (agent->group->wanted.ms == 0 || !coord_between_turns(m->state))
+    if (!agent->turn.started || agent->group->wanted.ms == 0 || !coord_between_turns(m->state))
         return false;
     if (is_queued && group_get_paused_wait_ms(agent) > 0)
         return !group_is_ready(reason);
@@ -107,19 +107,23 @@ static void log_obstacle(struct agent *agent, const struct group_answer *answer)
         agent_say(agent, LEVEL_INFO, "this node is not healthy, so it need not wait for its group");
 }
 
+/* A request keeps its time while the core is suspended, and one from the journal is as old as the
+ * agent. A later time would forgive the members that were lost in between. */
 bool group_withholds_turn(struct agent *agent)
 {
     struct agent_group *group = agent->group;
     const struct coord_memory *m = &agent->core.memory;
     if (!group)
         return false;
-    if (!agent->turn.started || m->errand == ERRAND_NONE) {
-        group->wanted.ms = 0;
+    if (!agent->turn.started)
+        return true;
+    if (m->errand == ERRAND_NONE) {
+        group->wanted.ms = group->opened.ms = 0;
         group->told.reason = GROUP_GO;
         return true;
     }
     if (group->wanted.ms == 0)
-        group->wanted = group_now();
+        group->wanted = group->opened.ms != 0 ? group->opened : group_now();
     /* A rollback that keeps failing must not hold back the turn that would replace it. */
     bool is_step_running = m->step != STEP_NONE && agent->node.step != STEP_NONE;
     if (!coord_between_turns(m->state) || is_step_running)

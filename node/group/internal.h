@@ -12,7 +12,7 @@
 enum probe_kind { PROBE_STATUS, PROBE_PEERS, PROBE_KIND_COUNT };
 
 /* One kind of request to one member, of which at most one is in flight. */
-struct probe {
+struct group_probe {
     uint32_t member;
     enum probe_kind kind;
     bool is_in_flight;
@@ -21,7 +21,7 @@ struct probe {
 
 /* What a member has said of itself, beyond what the rule needs. */
 struct member_facts {
-    struct probe probes[PROBE_KIND_COUNT];
+    struct group_probe probes[PROBE_KIND_COUNT];
     struct reply_status status; /* the latest; all zero before the first */
     char why[GROUP_WHY_MAX];    /* the latest look has failed */
 };
@@ -48,6 +48,7 @@ struct agent_group {
     struct instant wanted;         /* since when a turn is requested; 0: none is */
     struct instant restart_wanted; /* likewise by an upgrade, without a turn and without a halt */
     struct instant repeated;       /* when a reboot of the operator was last accepted */
+    struct instant opened;         /* the agent's start; 0 once it has been without a request */
     struct group_stop stop;
     bool has_ended_stop;      /* since the agent's start */
     struct group_answer told; /* the latest obstacle in the log */

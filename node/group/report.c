@@ -19,6 +19,7 @@ static const char *const codes[GROUP_REASON_COUNT] = {
     [GROUP_WAIT_LINK] = "group-link",       [GROUP_WAIT_PEERS] = "group-peers",
     [GROUP_WAIT_CLOCK] = "group-clock",     [GROUP_TOO_SMALL] = "group-too-small",
     [GROUP_NOT_LISTED] = "group-unlisted",  [GROUP_LISTED_TWICE] = "group-twice",
+    [GROUP_WAIT_RELAPSE] = "group-version",
 };
 
 static const struct agent_reason nothing = {.code = NULL};
@@ -71,6 +72,19 @@ static struct agent_reason describe_unlisted(const struct agent_group *group)
                          "its RPC listen on that address (laddr in config.toml)");
 }
 
+/* Describes a member to which the requested version might have done harm, and the two ways on. */
+static struct agent_reason describe_suspicion(const struct agent *agent,
+                                              const struct group_answer *answer,
+                                              const char *ailment)
+{
+    char target[SHELL_TEXT_MAX];
+    return reason_format(codes[answer->reason], true,
+                         WAITS ", which %.100s: if the same version is the cause, run `stagger "
+                               "cancel`; if not, repeat `stagger reboot --to %s`",
+                         get_member_name(agent->group, answer->member), ailment,
+                         shell_quote_word(runtime_target(agent->runtime), target));
+}
+
 /* Describes an obstacle that is a member which is down or behind. */
 static struct agent_reason describe_absence(const struct agent *agent,
                                             const struct group_answer *answer)
@@ -83,10 +97,7 @@ static struct agent_reason describe_absence(const struct agent *agent,
         return reason_format(code, true, WAITS ", which %s: members go one after another", name,
                              ailment);
     if (answer->reason == GROUP_WAIT_SUSPECT)
-        return reason_format(code, true,
-                             WAITS ", which %s: it might have taken the same version; if that is "
-                                   "not the cause, request the version again",
-                             name, ailment);
+        return describe_suspicion(agent, answer, ailment);
     return reason_format(code, true,
                          WAITS ", which %s: without this node, %" PRIu32 " would be left that "
                                "count, and group.keep is %" PRIu32,
@@ -115,6 +126,8 @@ struct agent_reason group_describe_answer(const struct agent *agent,
     case GROUP_WAIT_SUSPECT:
     case GROUP_WAIT_KEEP:
         return describe_absence(agent, answer);
+    case GROUP_WAIT_RELAPSE:
+        return describe_suspicion(agent, answer, "went down twice, as in a rollback");
     case GROUP_WAIT_LINK:
         return reason_format(code, true,
                              WAITS ", to which the validator %.120s is not connected: check the "
@@ -164,7 +177,7 @@ struct agent_reason group_explain_wait(const struct agent *agent)
 }
 
 /* Members are down, and connections are missing, in every turn of the group. That is trouble only
- * once it has lasted for longer than a turn takes. */
+ * once it has lasted for longer than a turn takes. A relapse never passes by itself. */
 struct agent_reason group_explain_trouble(const struct agent *agent)
 {
     const struct agent_group *group = agent->group;
@@ -173,7 +186,9 @@ struct agent_reason group_explain_trouble(const struct agent *agent)
     const struct group_answer answer = group_ask_rule(agent);
     bool lasts = answer.reason == group->told.reason &&
                  instant_since(group_now(), group->told_at) >= group->rule.terms.lost_ms;
-    return lasts && answer.reason >= GROUP_WAIT_SUSPECT ? group_explain_wait(agent) : nothing;
+    bool needs_person =
+        answer.reason == GROUP_WAIT_RELAPSE || (lasts && answer.reason >= GROUP_WAIT_SUSPECT);
+    return needs_person ? group_explain_wait(agent) : nothing;
 }
 
 /* Nobody counts on a node within its turn, so a rollback then needs no slot. */

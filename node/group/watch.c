@@ -109,7 +109,7 @@ static bool read_status(const struct agent_group *group, uint32_t index, const j
     return true;
 }
 
-static void take_status(struct agent_group *group, const struct probe *probe,
+static void take_status(struct agent_group *group, const struct group_probe *probe,
                         const struct rpc_http_answer *answer, const json_t *result,
                         struct fault *fault)
 {
@@ -130,7 +130,8 @@ static void take_status(struct agent_group *group, const struct probe *probe,
     group_see_member(&group->rule, probe->member, &look);
 }
 
-static void take_peers(struct agent_group *group, const struct probe *probe, const json_t *result)
+static void take_peers(struct agent_group *group, const struct group_probe *probe,
+                       const json_t *result)
 {
     struct group_member *member = &group->rule.members[probe->member];
     const json_t *peers = json_object_get(result, "peers"), *peer;
@@ -149,7 +150,7 @@ static void take_peers(struct agent_group *group, const struct probe *probe, con
 static void on_answered(void *owner, void *subject, const struct rpc_http_answer *answer)
 {
     struct agent_group *group = owner;
-    struct probe *probe = subject;
+    struct group_probe *probe = subject;
     struct fault fault = {""};
     json_t *reply;
     const json_t *result = read_result(answer, &reply, &fault);
@@ -166,7 +167,7 @@ static void on_answered(void *owner, void *subject, const struct rpc_http_answer
 
 static void send_probe(struct agent_group *group, uint32_t member, enum probe_kind kind)
 {
-    struct probe *probe = &group->facts[member].probes[kind];
+    struct group_probe *probe = &group->facts[member].probes[kind];
     const struct rpc_http_request request = {.url = &group->list.urls[member],
                                              .method = "POST",
                                              .body = requests[kind],
@@ -174,8 +175,8 @@ static void send_probe(struct agent_group *group, uint32_t member, enum probe_ki
                                              .is_direct = true};
     if (probe->is_in_flight)
         return;
-    *probe =
-        (struct probe){.member = member, .kind = kind, .is_in_flight = true, .asked = group_now()};
+    *probe = (struct group_probe){
+        .member = member, .kind = kind, .is_in_flight = true, .asked = group_now()};
     (void)rpc_http_send(group->http, &request, probe);
 }
 
@@ -246,7 +247,8 @@ bool group_open(struct agent *agent, void (*looked)(struct agent *agent), struct
     group->agent = agent;
     group->looked = looked;
     group->list = list;
-    group_init(&group->rule, &list.terms, group_now());
+    group->opened = group_now();
+    group_init(&group->rule, &list.terms, group->opened);
     for (uint32_t i = 0; i < list.terms.count; i++)
         group->rule.members[i].is_validator = list.is_validator[i];
     const struct rpc_http_config config = {

@@ -148,6 +148,51 @@ static void test_a_request_after_a_loss_does_not_wait_for_that_member(void **sta
     assert_int_equal(decide_now(&scene, request).reason, GROUP_GO);
 }
 
+/* Lets member 1 be down for a minute in this way, and then in sync for `up_s`. */
+static void restart_member(struct scene *scene, enum group_health down, int up_s)
+{
+    scene->claims[1] = down;
+    pass_seconds(scene, 60);
+    scene->claims[1] = GROUP_IN_SYNC;
+    pass_seconds(scene, up_s);
+}
+
+static bool suspects_rollback(const struct scene *scene, struct instant asked, bool installs)
+{
+    const struct group_request request = {
+        .now = scene->now, .clock = scene->now, .repeated = asked, .installs = installs};
+    return group_decide(&scene->group, &request).reason == GROUP_WAIT_RELAPSE;
+}
+
+static void test_a_rollback_holds_a_version_back_until_it_is_requested_again(void **state)
+{
+    struct scene scene = make_steady_scene();
+    const struct instant asked = scene.now;
+    (void)state;
+    restart_member(&scene, GROUP_CLOSED, 30);
+    restart_member(&scene, GROUP_CLOSED, 2 * ROTATION_S);
+    assert_true(suspects_rollback(&scene, asked, true));
+    assert_false(suspects_rollback(&scene, asked, false));
+    assert_false(suspects_rollback(&scene, scene.now, true));
+}
+
+static void test_other_restarts_are_not_taken_for_a_rollback(void **state)
+{
+    struct scene scene = make_steady_scene();
+    (void)state;
+    restart_member(&scene, GROUP_CLOSED, 30); /* before the request */
+    struct instant asked = scene.now;
+    restart_member(&scene, GROUP_CLOSED, 30);
+    restart_member(&scene, GROUP_SILENT, TRIAL_S + 1); /* it is slow to answer */
+    restart_member(&scene, GROUP_CLOSED, 30);          /* it was steady in between */
+    assert_false(suspects_rollback(&scene, asked, true));
+    for (int crash = 0; crash < 20; crash++) { /* it has kept crashing since long before */
+        asked = crash == 15 ? scene.now : asked;
+        restart_member(&scene, GROUP_CLOSED, 5);
+    }
+    assert_false(suspects_rollback(&scene, asked, true));
+}
+
 static void test_a_lost_validator_holds_only_the_sentry_that_it_might_use(void **state)
 {
     struct scene scene = make_steady_scene();
@@ -186,6 +231,8 @@ int main(void)
         cmocka_unit_test(test_a_node_that_does_not_answer_is_not_proven_unhealthy_at_once),
         cmocka_unit_test(test_a_clock_that_is_not_known_is_waited_for),
         cmocka_unit_test(test_a_request_after_a_loss_does_not_wait_for_that_member),
+        cmocka_unit_test(test_a_rollback_holds_a_version_back_until_it_is_requested_again),
+        cmocka_unit_test(test_other_restarts_are_not_taken_for_a_rollback),
         cmocka_unit_test(test_a_lost_validator_holds_only_the_sentry_that_it_might_use),
         cmocka_unit_test(test_settings_that_cannot_work_are_named),
     };

@@ -25,7 +25,8 @@
 #define SLOW_START 6
 #define SLOW_DIAL 20
 #define FREEZE 7
-#define LAG 3 /* a node that is further behind is not healthy */
+#define FAILED_TRIAL 2 /* a version answers for so long before its rollback */
+#define LAG 3          /* a node that is further behind is not healthy */
 #define BEGIN (100 * ROTATION)
 #define END (BEGIN + 8 * ROTATION)
 #define NEVER (2 * END)
@@ -49,7 +50,7 @@ static const struct shape shapes[] = {
     {"two nodes behind one signer, and a sentry", 1, 3, true},
 };
 
-enum version { PLAIN_RESTART, DIES_AT_ONCE, DIES_LATE, VERSION_COUNT };
+enum version { PLAIN_RESTART, DIES_AT_ONCE, DIES_LATE, IS_ROLLED_BACK, VERSION_COUNT };
 
 enum accident {
     NODE_DIES,
@@ -90,7 +91,8 @@ struct host {
     int dies_at, stuck_at, linked_from, dial_ticks;
     bool boasts, is_stopping;
     int64_t node_clock_ms, agent_clock_ms;
-    int installed_at, unhealthy_since;
+    int stopped_at, installed_at, unhealthy_since;
+    int steady_at; /* for the last time before it installed */
     /* the agent */
     struct group_watch group;
     int sleeps_until, asked_at;
@@ -200,7 +202,20 @@ static void judge_stop(const struct world *world, uint32_t node)
                       "is stopped while it is healthy, and too few are left");
 }
 
-/* An operator who asks when a member has been lost for long has decided not to wait for it. */
+/* Returns whether the node's agent could not see that `other` went down, answered, and went down
+ * again. GROUP.md names these limits. */
+static bool has_missed_rollback(const struct world *world, uint32_t node, uint32_t other)
+{
+    enum accident accident = world->accident;
+    bool is_hidden = world->victim == other && (accident == NODE_DIES || accident == NODE_BLINKS);
+    bool is_absent =
+        world->victim == node && (accident == AGENT_RESTARTS || accident == AGENT_FREEZES);
+    return world->version == IS_ROLLED_BACK &&
+           (is_hidden || is_absent || world->hosts[node].asked_at > world->hosts[other].stopped_at);
+}
+
+/* An operator who asks when a member has been lost for long has decided not to wait for it. An
+ * agent that has restarted can take it for lost a trial earlier. */
 static void judge_installation(const struct world *world, uint32_t node)
 {
     const struct host *host = &world->hosts[node];
@@ -210,7 +225,8 @@ static void judge_installation(const struct world *world, uint32_t node)
         bool has_taken = other != node && first->installed_at != NEVER;
         require_invariant(world,
                           !has_taken || host->is_exempt || first->is_exempt ||
-                              host->asked_at + HOLD + SLOW_STOP >= first->installed_at + lost_ticks,
+                              has_missed_rollback(world, node, other) ||
+                              host->asked_at + TRIAL >= first->steady_at + lost_ticks,
                           "one-version", node, "is the second to take a bad version");
     }
 }
@@ -339,6 +355,7 @@ static void install_or_give_way(struct world *world, uint32_t node)
     judge_installation(world, node);
     host->installed_at = world->tick;
     host->dies_at = host->until + (world->version == DIES_LATE ? TRIAL : 0);
+    host->dies_at += world->version == IS_ROLLED_BACK ? FAILED_TRIAL : 0;
 }
 
 static void start_node(struct world *world, uint32_t node)
@@ -378,10 +395,12 @@ static void run_agent(struct world *world, uint32_t node)
         check_before_stop(world, node, ACT_MS);
     if (host->is_stopping && host->until <= world->tick) { /* with or without its agent */
         host->is_stopping = false;
+        host->stopped_at = is_up(world, node) ? world->tick : host->stopped_at;
         host->up_since = NEVER;
     }
+    int least_down = host->stopped_at == world->tick; /* no restart is over between two looks */
     if (is_awake && host->phase == STOPS && !host->is_stopping)
-        enter_phase(world, node, HOLDS, host->is_exempt ? 0 : HOLD);
+        enter_phase(world, node, HOLDS, host->is_exempt ? least_down : HOLD);
     if (is_awake && host->phase == HOLDS && host->until <= world->tick)
         install_or_give_way(world, node);
     if (host->phase == STARTS && host->until <= world->tick)
@@ -420,6 +439,13 @@ static void begin_tick(struct world *world, uint32_t node)
     struct host *host = &world->hosts[node];
     if (host->dies_at <= world->tick && host->phase == RESTS)
         host->up_since = NEVER;
+    if (world->version == IS_ROLLED_BACK && host->dies_at + HOLD == world->tick) {
+        host->dies_at = NEVER;
+        host->up_since = world->tick;
+    }
+    if (is_healthy(world, node) && world->tick - host->up_since > TRIAL &&
+        host->installed_at == NEVER)
+        host->steady_at = world->tick;
     if (is_healthy(world, node))
         host->unhealthy_since = NEVER;
     else if (host->unhealthy_since == NEVER)
