@@ -79,14 +79,15 @@ static bool is_out_for_maintenance(const struct agent *agent)
 
 /* Returns whether a host reboot must wait because a newly installed node version is still being
  * judged (its trial). A pause would interrupt that, and keep a broken version for that long. It
- * does not wait after a good first minute, nor outside the set, where a trial can last long. */
+ * does not wait after a good first minute, nor outside the set, where a trial can last long, nor
+ * once the operator has paused the trial. */
 static bool must_wait_for_trial(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     int64_t well_ms = agent->guard.trial.evidence.period.ms;
     bool young = m->attempts > 0 || well_ms == 0 || zclock_mono() - well_ms < TRIAL_YOUNG_MS;
     bool returns = m->state >= COORD_OFFLINE && m->state <= COORD_SETTLING;
-    return agent->turn.started && m->trial && young &&
+    return agent->turn.started && m->trial && young && !agent->guard.trial.was_paused &&
            (returns || agent_is_follower(agent) || (agent_is_ready(agent) && agent_in_set(agent)));
 }
 

@@ -98,7 +98,7 @@ static void set_trial_stage(struct agent *agent, enum trial_stage stage)
     trial->record.stage = stage;
     trial->record.wants_return &= stage == TRIAL_INSTALLED;
     trial->verdict = VERDICT_OPEN;
-    trial->is_proven = false;
+    trial->is_proven = trial->was_paused = false;
     trial->signs_since.ms = 0;
     guard_save_trial(agent);
 }
@@ -322,6 +322,7 @@ static void update_trial_from_turn(struct agent *agent)
         trial->record.wants_return = trial->record.is_waived = false;
         trial->is_unsaved = true;
     }
+    trial->was_paused |= rests && stage == TRIAL_INSTALLED;
     if (!is_idle)
         return;
     if (stage == TRIAL_BEGUN && (m->state != COORD_OFFLINE || rests))

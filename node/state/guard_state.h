@@ -109,6 +109,7 @@ struct guard_trial {
     enum verdict verdict;
     uint64_t unseen;
     struct node_progress works;
+    bool was_paused;       /* a maintenance has interrupted it since this agent's start */
     bool may_be_migrating; /* the node is busy, and has not opened its RPC yet */
     uint64_t falls;
     struct instant
