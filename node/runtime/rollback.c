@@ -27,7 +27,7 @@
 #define PATCH_PROVEN_MS                                                                            \
     60000 /* for a patch that came without a turn, before it replaces the copy */
 #define NO_BACKUP                                                                                  \
-    "nothing is installed without a backup of the data: %s (process.backups = 0: none is made)"
+    "nothing is installed without a backup of the data (process.backups = 0: none is made): %s"
 
 struct rollback {
     struct runtime *runtime;

@@ -7,6 +7,7 @@ import re
 from typing import Any
 
 from .history import MISSING_STATE, Event
+from .host.agent import CONFIG
 from .host.disks import format_signing_state
 from .host.host import Host
 from .host.node import read_settings_writer
@@ -98,6 +99,20 @@ def has_halted_unseen(host: Host, status: dict[str, Any] | None) -> bool:
     return bool("`stagger upgrade go`" in plan.get("text", "") and mark and mark.height >= plan["height"] - (host.history.sdk == "0.50.10"))
 
 
+async def switch_backups_off(host: Host) -> None:
+    (CONFIG.parent / "conf.d").mkdir(exist_ok=True)
+    (CONFIG.parent / "conf.d/backups.conf").write_text("[process]\nbackups = 0\n")
+    host.history.makes_backups = False
+    await host.agent.stop()
+    await host.start_agent()
+
+
+def is_upgrade_stuck_for_backup(host: Host, status: dict[str, Any] | None) -> bool:
+    """Returns whether this host can never make a backup, and the alarm of its upgrade names the setting that skips it."""
+    texts = [concern["text"] for concern in (status or {}).get("concerns", [])]
+    return host.history.refuses_backups and any("stuck in upgrade" in text and "process.backups = 0" in text for text in texts)
+
+
 async def ask_for_good_version(host: Host) -> None:
     """OPERATOR.md, "An upgrade fails" and "A turn has failed"."""
     if host.driver.agent_runs_node and host.network.is_upgraded and host.history.statuses[-1].answer.get("upgrade"):
@@ -116,6 +131,8 @@ async def use_own_means(host: Host, status: dict[str, Any] | None, attempts: lis
         await host.type("stagger unhold")
     if has_halted_unseen(host, status):
         await host.type("stagger upgrade go")
+    elif is_upgrade_stuck_for_backup(host, status):
+        await switch_backups_off(host)
     elif version_problem and attempts[-1:] != ["asked"]:
         attempts.append("asked")
         await ask_for_good_version(host)
