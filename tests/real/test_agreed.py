@@ -189,6 +189,7 @@ def test_four_validators_cross_an_agreed_height(name: str) -> None:
         fleet.each(lambda host: host.prepare(height))
         fleet.each(lambda host: cross_height(host, height, sdk))
         fleet.each(lambda host: check_host(host, height, sdk))
+        poll(lambda: fleet.net.height() > height + 4, "the chain continues", PATIENCE_S, 0.5)
         last = fleet.wait_all_sign()
         assert last > height + 1
         hashes = [read_app_hashes(host) for host in fleet.hosts]
