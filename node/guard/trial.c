@@ -420,6 +420,15 @@ static bool is_step_overdue(struct agent *agent, const struct verdict_sight *sig
            verdict_is_over_budget(&trial->record.account, &trial->evidence, sight);
 }
 
+/* Returns whether the version on trial might be converting data that no backup could bring back:
+ * it is busy, and has not opened its RPC yet. */
+static bool may_migrate_without_backup(const struct agent *agent, const struct verdict_sight *sight)
+{
+    return sight->works && !sight->answers && !sight->has_backup && has_other_version(agent) &&
+           runtime_health(agent->runtime) != RUNTIME_DOWN && !guard_is_crashing(agent) &&
+           place_home(agent->settings);
+}
+
 /* Returns the verdict on the version on trial. The evidence starts again whenever the node has
  * exited. */
 static enum verdict judge_version(struct agent *agent, const struct verdict_sight *sight)
@@ -447,7 +456,7 @@ void guard_judge_trial(struct agent *agent, struct coord_node *node)
         return;
     }
     const struct verdict_sight sight = gather_verdict_facts(agent, node);
-    trial->may_be_migrating = sight.works && !sight.answers;
+    trial->may_migrate_without_backup = may_migrate_without_backup(agent, &sight);
     if (agent->node.step != STEP_NONE) {
         node->overdue = is_step_overdue(agent, &sight);
         if (node->overdue)

@@ -109,8 +109,8 @@ struct guard_trial {
     enum verdict verdict;
     uint64_t unseen;
     struct node_progress works;
-    bool was_paused;       /* a maintenance has interrupted it since this agent's start */
-    bool may_be_migrating; /* the node is busy, and has not opened its RPC yet */
+    bool was_paused;                 /* a maintenance has interrupted it since this agent's start */
+    bool may_migrate_without_backup; /* then only the operator can decide to return */
     uint64_t falls;
     struct instant
         signs_since; /* in blocks of a time when no agent ran; 0: it did not sign the latest */

@@ -60,15 +60,6 @@ bool status_is_version_working(const struct agent *agent)
            !status_signs_nothing(agent, 0, &since);
 }
 
-/* Returns whether the version on trial might be converting data that no backup could bring back.
- * The previous version could not read them, so only the operator can decide to return. */
-static bool is_migrating_without_backup(const struct agent *agent)
-{
-    return guard_has_previous_version(agent) && agent->guard.trial.may_be_migrating &&
-           runtime_health(agent->runtime) != RUNTIME_DOWN && !guard_is_crashing(agent) &&
-           !runtime_has_backup(agent->runtime) && place_home(agent->settings);
-}
-
 struct advice advise_undo(const struct agent *agent)
 {
     /* A node that was only restarted has nothing to return to, but a step that hangs can be
@@ -85,7 +76,7 @@ struct advice advise_undo(const struct agent *agent)
     if (m->step == STEP_RESTORE || agent->guard.trial.record.wants_return ||
         !(installs || guard_can_roll_back(agent)))
         return (struct advice){.text = ""};
-    if (is_migrating_without_backup(agent))
+    if (guard_is_on_trial(agent) && agent->guard.trial.may_migrate_without_backup)
         return (struct advice){
             .text =
                 "it is busy and may be converting its data, of which there is "
