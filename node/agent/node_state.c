@@ -21,14 +21,24 @@ static bool has_chain_stopped(const struct agent *agent, const struct coord_node
            (*agent->node.missed || (followed && agent_silent_ms(agent, least_ms) > 0));
 }
 
-/* Returns whether a requested restart costs no signature because the node is stuck, keeps exiting
- * or has a stale signing state. Blocks do not show that if the node is their only source. */
+/* Returns whether the node runs with a different key, while the validator signs nothing. It cannot
+ * pause then, so its turn would not come before the chain has put it out. */
+static bool is_mute_for_wrong_key(const struct agent *agent, const struct coord_node *node)
+{
+    return node->reachable && !node->catching_up && !node->key_matches && agent_is_ready(agent) &&
+           agent_in_set(agent) && !coord_is_missed(&agent->core, agent_view(agent));
+}
+
+/* Returns whether a requested restart costs no signature because the node is stuck, keeps exiting,
+ * or has a wrong key or a stale signing state. Blocks do not show all that if the node is their only
+ * source. */
 static bool is_restart_harmless(const struct agent *agent, const struct coord_node *node)
 {
     bool is_stuck = guard_is_left_behind(agent) && guard_is_node_stalled(agent);
     bool crashes = guard_is_crashing(agent) && !node->reachable;
     return agent->core.memory.errand == ERRAND_REBOOT && agent->node.holder == HELD_BY_TURN &&
-           (is_stuck || crashes || agent->guard.signing.needs_restart);
+           (is_stuck || crashes || is_mute_for_wrong_key(agent, node) ||
+            agent->guard.signing.needs_restart);
 }
 
 void agent_judge_trial(struct agent *agent, struct coord_node *node)
