@@ -61,6 +61,7 @@ class Turns(Case):
     def take_turns(self, chain, *options):
         self.start_devnet(chain, *options)
         agent = self.start_sentry("v9")
+        agent.until(lambda status: status.get("moniker") and "has just started" not in agent.command("ok-to-stop")[1], "it knows its node")
         self.expect(agent, 0, f"OK: sentry-{SENTRY}: {IN_SYNC}", "status", "--check")
         self.expect(agent, 0, "not a validator, so it can stop now", "ok-to-stop")
         before = self.net.pid(SENTRY)
