@@ -42,7 +42,7 @@ static bool is_in_sync(const json_t *member)
     return strcmp(state, "healthy") == 0 || strcmp(state, "trial") == 0;
 }
 
-/* Each node here waits for its slot, and each but the first until the one before it is lost. */
+/* Each node here waits for its slot, and each but the first until the previous one is lost. */
 struct host_group_needs host_group_judge(const json_t *status, const json_t *statuses)
 {
     const json_t *group = json_object_get(status, "group"), *own = find_own_member(status), *member;

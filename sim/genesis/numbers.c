@@ -72,7 +72,7 @@ static bool is_letter(char c)
     return isalpha((unsigned char)c) || (unsigned char)c >= 0x80;
 }
 
-/* Returns the factor of a suffix such as k or "million" at *text, and moves *text behind it. Returns
+/* Returns the factor of a suffix such as k or "million" at *text, and moves *text past it. Returns
  * 1 if there is none. */
 static double parse_suffix(const char **text)
 {

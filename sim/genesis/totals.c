@@ -238,7 +238,7 @@ void totals_add_doubts(const struct validator_rows *rows, struct network_reading
         else if (has_word_for_total(row->name) || is_called_rest(row->name) ||
                  is_called_figure(row->name))
             reading_add_doubt(reading,
-                              "'%s' in line %u counts as one validator; if it is none, remove it, "
+                              "'%s' in line %u counts as one validator; if it is not, remove it, "
                               "and if it is several, give each its row",
                               input_quote(row->name, name), row->line);
     }

@@ -83,7 +83,7 @@ class Drawn(unittest.TestCase):
     def test_what_it_says(self) -> None:
         wanted = {"turns": ["21 of 21", "all-at-once", "Side by side"], "upgrade": ["old version", "The attempt is given up", "the return is final", "people on chat", "did not come back", "Missing validators"],
                   "afterwards": ["new version is final", "restarts afterwards"], "cosmos": ["66.7 % needed", "of the voting power signs"], "seeds": ["5 runs", "95 of 100", "One typical run", "Assumptions"],
-                  "many": ["16,384 of 16,384", "of which 400 are shown"], "halt": ["no block for 4m48s"], "stuck": ["the halt goes on"]}
+                  "many": ["16,384 of 16,384", "of which 400 are shown"], "halt": ["no block for 4m48s"], "stuck": ["the halt continues"]}
         for kind, words in wanted.items():
             text = self.drawn(kind)["text"]
             for word in words:
