@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/base/input.h"
 #include "sim/upgrade/upgrade.h"
 
 #define HOUR_MS 3600000
@@ -182,6 +183,20 @@ static void apply_host_fault(struct network *net, uint32_t host_id, const struct
     }
 }
 
+/* Returns the first host whose validator has at least this number, or host_count. */
+static uint32_t find_first_host_from(const struct network *net, uint64_t validator)
+{
+    uint32_t low = 0, high = net->host_count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (net->hosts[middle].validator < validator)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
 /* Applies faults[who] to the whole network or to each host that it affects. */
 static void on_fault_due(struct network *net, const struct happening *happening)
 {
@@ -195,7 +210,13 @@ static void on_fault_due(struct network *net, const struct happening *happening)
             network_call_operators(net, net->call.attempt + 1);
         return;
     }
-    for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {
+    uint32_t first = 0, end = net->host_count;
+    uint64_t only;
+    if (input_whole(fault->who, &only)) { /* a larger network has more faults of one host each */
+        first = find_first_host_from(net, only);
+        end = first < end ? first + 1 : end;
+    }
+    for (uint32_t host_id = first; host_id < end; host_id++) {
         if (!network_fault_affects_host(net, fault_index, host_id))
             continue;
         if (network_is_link_fault(fault->kind))
@@ -305,6 +326,7 @@ void network_schedule_faults(struct network *net)
         int64_t end_ms = net->faults[i].at_ms + net->faults[i].for_ms;
         bool remedy = net->faults[i].kind == FAULT_PATCH || net->faults[i].kind == FAULT_GO_BACK;
         extend_deadline(&net->end_ms, end_ms);
+        extend_deadline(&net->last_fault_ms, net->faults[i].at_ms);
         if (!remedy)
             extend_deadline(&net->faults_end_ms, end_ms);
         network_schedule(net, net->faults[i].at_ms, on_fault_due, i, 0);

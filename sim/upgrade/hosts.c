@@ -300,6 +300,8 @@ void network_on_host_booted(struct network *net, const struct happening *happeni
     if (host->node_up && host->data_attempt != OLD_CHAIN)
         network_join_chain(net, host_id);
     network_start_agent(net, host_id);
-    if (host->role == HOST_BY_HAND && net->call.number && !host->node_up)
+    if (host->role == HOST_BY_HAND && net->call.number &&
+        (!host->node_up || host->is_operator_waiting))
         network_schedule(net, BOOT_MS, network_on_operator_ready, host_id, net->call.number);
+    host->is_operator_waiting = false;
 }

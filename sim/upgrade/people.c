@@ -74,6 +74,7 @@ void network_on_operator_ready(struct network *net, const struct happening *happ
     uint32_t host_id = happening->who;
     struct network_host *host = &net->hosts[host_id];
     int64_t asleep_ms = host->trouble_until_ms[TROUBLE_ASLEEP];
+    host->is_operator_waiting |= host->host_down && happening->what == net->call.number;
     if (happening->what != net->call.number || host->lost || host->host_down ||
         (host->node_up && host->data_attempt == net->call.attempt))
         return;

@@ -3,20 +3,26 @@
  * time. The result is the same either way; a step that is left out still counts. */
 #include "sim/upgrade/upgrade.h"
 
-/* Returns whether the run has no liars, no trace and no page, and no faults but late operators and
- * hosts that are lost before the halt. */
+/* Returns whether anything needs single signatures: a liar, a trace or a page. */
+static bool follows_signatures(const struct network *net)
+{
+    return net->liars || net->trace || net->history;
+}
+
+/* Returns whether the run has no faults but late operators and hosts that are lost before the
+ * halt. */
 static bool is_undisturbed(const struct network *net)
 {
     for (const struct sim_fault *f = net->faults; f < net->faults + net->fault_count; f++)
         if (f->kind != FAULT_ASLEEP &&
             (f->kind != FAULT_LOSE_HOST || f->at_ms >= net->config->upgrade.halt_ms))
             return false;
-    return !net->liars && !net->trace && !net->history;
+    return true;
 }
 
 void network_choose_shortcuts(struct network *net)
 {
-    net->takes_shortcuts = is_undisturbed(net);
+    net->takes_shortcuts = is_undisturbed(net) && !follows_signatures(net);
     net->steady = net->takes_shortcuts && network_is_cosmos_chain(net);
 }
 
@@ -34,7 +40,12 @@ void network_note_absence(struct network *net, uint32_t host_id)
         return;
     if (net->missed)
         net->missed[host->validator] += (uint32_t)(net->result->blocks - host->away_since);
-    jail_note_first_misses(net->jail, host->validator, net->result->blocks);
+    if (host->away_since == 0) {
+        jail_note_first_misses(net->jail, host->validator, net->result->blocks);
+        return;
+    }
+    for (uint64_t block = host->away_since + 1; net->jail && block <= net->result->blocks; block++)
+        jail_note_miss(net->jail, host->validator, block);
 }
 
 void network_note_joining(struct network *net, struct network_chain *chain, uint32_t host_id)
@@ -55,13 +66,27 @@ void network_note_leaving(struct network *net, struct network_chain *chain, uint
     net->hosts[host_id].away_since = net->result->blocks;
 }
 
+/* Returns whether no further block changes anything for the host or its agent. */
+static bool is_host_settled(const struct network *net, uint32_t host_id)
+{
+    const struct network_host *host = &net->hosts[host_id];
+    if (host->lost)
+        return true;
+    if (host->host_down || network_has_trouble(net, host_id, TROUBLE_GENESIS) ||
+        network_has_trouble(net, host_id, TROUBLE_BLOCKS) ||
+        network_has_trouble(net, host_id, TROUBLE_SPLIT) || host->odd_genesis)
+        return false;
+    return host->role != HOST_AGENT ||
+           (host->agent_up && host->ladder.memory.state == LADDER_PROVEN && !host->has_backup);
+}
+
 void network_become_steady_if_settled(struct network *net, struct network_chain *chain)
 {
-    if (net->steady || !net->takes_shortcuts || net->jail || net->chain_count > 1 ||
-        net->call.attempt != chain->attempt)
+    if (net->steady || follows_signatures(net) || net->chain_count > 1 ||
+        net->call.attempt != chain->attempt || net->now_ms <= net->last_fault_ms)
         return;
-    for (const struct network_host *host = net->hosts; host < net->hosts + net->host_count; host++)
-        if (host->agent_up && (host->ladder.memory.state != LADDER_PROVEN || host->has_backup))
+    for (uint32_t host_id = 0; host_id < net->host_count; host_id++)
+        if (!is_host_settled(net, host_id))
             return;
     net->steady = true;
     for (uint32_t host_id = 0; host_id < net->host_count; host_id++) {

@@ -97,7 +97,8 @@ struct network_host {
     uint32_t trouble_after_blocks[TROUBLE_COUNT];       /* blocks until the trouble shows */
     int64_t prepare_ms, backup_ms, export_ms, start_ms; /* how long each step takes here */
     int64_t skew_ms, lag_until_ms;
-    int64_t reaction_ms; /* how long its operator took to react to the halt; 0: not needed */
+    int64_t reaction_ms;      /* how long its operator took to react to the halt; 0: not needed */
+    bool is_operator_waiting; /* for the host to boot */
 
     /* The agent. */
     bool agent_up, has_journal, has_news;
@@ -196,6 +197,7 @@ struct network {
     int64_t finished_ms;         /* when a host last finished its upgrade */
     int64_t gossip_ms, block_ms; /* the times of the latest gossip round and the latest block */
     int64_t open_ms;             /* when a node last began to accept transactions again; 0: never */
+    int64_t last_fault_ms;       /* when the last fault begins */
     int32_t refusing_nodes;      /* those that accept no transactions yet */
     bool halted, over, gossip_scheduled;
     bool takes_shortcuts, steady; /* see shortcuts.c below */
@@ -353,8 +355,8 @@ network_event network_on_host_booted;
  * blocks then visit no host, so a host's head and signing state stay as they were when it joined. */
 void network_choose_shortcuts(struct network *net);
 
-/* Makes the rest of the run steady if every agent has proven the only chain, and has dropped its
- * backup. The watch for jail cannot take up a steady run midway. */
+/* Makes the rest of the run steady if no further fault comes, and every agent has proven the only
+ * chain and dropped its backup. */
 void network_become_steady_if_settled(struct network *net, struct network_chain *chain);
 
 /* In a steady run, count the host's node as on the chain from now on, or as away from it. */

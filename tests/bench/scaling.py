@@ -19,12 +19,14 @@ from tests.support.net import need_stagger
 from tests.support.past_chain import PastChain
 
 RATIO_MAX, MEMORY_MAX_MB, TABLE_BYTES = 15, 200, 16 << 20
+TRIES = 3  # of which the quickest counts, since a shared machine only ever adds time
 BY_HAND = "--no-agent 40% --people within:1h"
 KINDS = {
     "turns": "--validators {n}", "turns, by hand": f"--validators {{n}} {BY_HAND}", "turns, faults": "--validators {n} --faults mixed",
     "cosmos": "--genesis {n}.csv", "cosmos, by hand": f"--genesis {{n}}.csv {BY_HAND}",
     "fork": "--validators {n} --upgrade fork", "fork, by hand": "--validators {n} --upgrade fork --no-agent 40%",
     "switch": "--genesis {n}.csv --upgrade switch", "switch, by hand": "--genesis {n}.csv --upgrade switch --no-agent 40% --slashing 10000,5%",
+    "switch, by hand, faults": "--genesis {n}.csv --upgrade switch --no-agent 40% --faults mixed",
     "grid": "--genesis {n}.csv --upgrade switch --people within:1h --vary no-agent=20%,40%", "replay": "--replay {n}.json --reboot 5m",
 }
 # Tables of 16 MB: the first line, and row number i.
@@ -65,7 +67,8 @@ def measure_kinds(kinds: list[str], validators: int, runs: int) -> Iterator[bool
         times = []
         for count in (validators, 10 * validators):
             repeats = 1 if kind == "replay" else runs
-            seconds, _, status = run_simulator(KINDS[kind].format(n=count) + " --quiet" + f" --runs {runs} --jobs 1" * (kind != "replay"))
+            words = KINDS[kind].format(n=count) + " --quiet" + f" --runs {runs} --jobs 1" * (kind != "replay")
+            seconds, _, status = min(run_simulator(words) for _ in range(TRIES))
             assert status == 0, (kind, count, status)
             times.append((seconds - start_s) / repeats)
         print(f"|{kind}|{1000 * times[0]:.1f} ms|{1000 * times[1]:.0f} ms|{times[1] / times[0]:.1f}|", flush=True)

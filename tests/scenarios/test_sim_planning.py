@@ -191,13 +191,18 @@ class Ends(unittest.TestCase):
             "--no-agent 40% --people within:30m", "--strategy chat --people 5m --lost 1 --loss 20%", "--late top2:20m --until 75m",
             "--no-agent 30% --people never --upgrade switch-skip", "--strategy omniscient --no-agent 60% --people 10m")]
         kira = [f"--validators 24 --upgrade any {words}" for words in (
-            "--no-agent 40% --people within:30m", "--no-vote 10% --lost 2 --loss 20%", "--no-agent 40% --people 40m --enrolment 15m")]
-        for words in cosmos + kira:
+            "--no-agent 40% --people within:30m", "--no-vote 10% --lost 2 --loss 20%", "--no-agent 40% --people 40m --enrolment 15m",
+            "--no-agent 20% --people 2h --faults mixed")]
+        for words in [*cosmos, *kira, f"{UPGRADE} --no-agent 40% --faults mixed --slashing 500,0.5"]:
             with self.subTest(words):
                 both = [subprocess.run([STAGGER, "sim", *f"{words} --runs 8 --json - {digest}".split()],
                                        capture_output=True, text=True, check=False).stdout for digest in ("", "--digest")]
                 steady, followed = ([json.loads(line) | {"wall_s": 0, "trace_sha256": "", "command": ""} for line in text.splitlines()] for text in both)
                 self.assertEqual((len(steady), steady), (9, followed))
+
+    def test_an_operator_whose_host_is_down_upgrades_after_its_boot(self) -> None:
+        rows = simulate("--validators 300 --chain cosmos --upgrade switch --no-agent 90% --people 30m --faults hosts --runs 8")[0]
+        self.assertEqual([row["missing"] for row in rows if row.get("missing")], [])
 
     def test_slow_rounds_are_no_halt(self) -> None:
         self.assertEqual(simulate("--validators 12 --lost 1 --block-time 1s --reboot 20s")[0][0]["halted_s"], 0)
