@@ -3,12 +3,6 @@
  * time. The result is the same either way; a step that is left out still counts. */
 #include "sim/upgrade/upgrade.h"
 
-/* Returns whether anything needs single signatures: a liar, a trace or a page. */
-static bool follows_signatures(const struct network *net)
-{
-    return net->liars || net->trace || net->history;
-}
-
 /* Returns whether the run has no faults but late operators and hosts that are lost before the
  * halt. */
 static bool is_undisturbed(const struct network *net)
@@ -22,8 +16,8 @@ static bool is_undisturbed(const struct network *net)
 
 void network_choose_shortcuts(struct network *net)
 {
-    net->takes_shortcuts = is_undisturbed(net) && !follows_signatures(net);
-    net->steady = net->takes_shortcuts && network_is_cosmos_chain(net);
+    net->takes_shortcuts = !net->liars && !net->trace && !net->history;
+    net->steady = net->takes_shortcuts && is_undisturbed(net) && network_is_cosmos_chain(net);
 }
 
 /* --- blocks --- */
@@ -82,7 +76,7 @@ static bool is_host_settled(const struct network *net, uint32_t host_id)
 
 void network_become_steady_if_settled(struct network *net, struct network_chain *chain)
 {
-    if (net->steady || follows_signatures(net) || net->chain_count > 1 ||
+    if (net->steady || !net->takes_shortcuts || net->chain_count > 1 ||
         net->call.attempt != chain->attempt || net->now_ms <= net->last_fault_ms)
         return;
     for (uint32_t host_id = 0; host_id < net->host_count; host_id++)
@@ -117,6 +111,8 @@ void network_classify_news(const struct network *net, struct gossip_group *group
 
 bool network_needs_routine_news(const struct network *net, const struct network_host *host)
 {
+    if (host->ladder.memory.attempt > 0 && host->ladder.memory.state != LADDER_PROVEN)
+        return true;
     switch (host->ladder.memory.state) {
     case LADDER_PREPARING:
     case LADDER_READY:
