@@ -102,11 +102,18 @@ void guard_begin_budget(struct agent *agent)
 
 void guard_reinstate_budget(struct agent *agent)
 {
-    struct verdict_account *account = &agent->guard.trial.record.account;
-    if (account->budget != VERDICT_NO_BUDGET)
+    struct guard_trial *trial = &agent->guard.trial;
+    struct trial_record *record = &trial->record;
+    if (record->account.budget != VERDICT_NO_BUDGET)
         return;
-    account->budget = compute_miss_budget(agent);
-    account->missed = 0; /* the chain's count has them */
+    record->account.budget = compute_miss_budget(agent);
+    record->account.missed = 0; /* the chain's count has them */
+    /* After so many unseen blocks the chain has put the validator out, and no rollback helps. */
+    int64_t tolerated = count_tolerated_misses(agent);
+    if (tolerated >= 0 && trial->unseen > (uint64_t)tolerated) {
+        record->counts_from = record->counted_at = agent_now();
+        trial->unseen = 0;
+    }
 }
 
 /* --- during the change --- */

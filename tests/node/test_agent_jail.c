@@ -126,6 +126,19 @@ static void jail_leaves_a_waived_budget_waived(void **state)
     assert_int_equal(record->account.budget, VERDICT_NO_BUDGET);
 }
 
+static void a_further_version_inherits_unseen_blocks_only_before_jail(void **state)
+{
+    (void)state;
+    struct trial_record *record = begin_trial();
+    for (uint64_t unseen = 120; unseen <= 121; unseen++) {
+        record->account.budget = VERDICT_NO_BUDGET;
+        desk_agent->guard.trial.unseen = unseen;
+        guard_reinstate_budget(desk_agent);
+        assert_int_equal(record->account.budget, 60);
+        assert_int_equal(desk_agent->guard.trial.unseen, unseen == 120 ? 120 : 0);
+    }
+}
+
 static void a_maintenance_close_to_jail_is_critical(void **state)
 {
     (void)state;
@@ -196,6 +209,7 @@ int main(void)
         TEST(jail_renews_the_budget),
         TEST(an_earlier_jail_renews_nothing),
         TEST(jail_leaves_a_waived_budget_waived),
+        TEST(a_further_version_inherits_unseen_blocks_only_before_jail),
         TEST(a_maintenance_close_to_jail_is_critical),
         TEST(a_validator_that_signs_close_to_jail_is_calm),
         TEST(only_its_own_misses_advise_against_a_version),
