@@ -5,6 +5,7 @@
 #define MIGRATION_PAUSE_MS 30000 /* a migration can rest for so long */
 #define PASSING_SHARE 850        /* of the share before */
 #define FAILING_SHARE 600
+#define MUTE_BLOCKS 3     /* one to sign, one that carries the signature, and time to read that */
 #define FAILING_BLOCKS 24 /* fewer do not show a share */
 
 uint64_t verdict_budget(uint64_t forgiven, bool previous_works)
@@ -86,10 +87,12 @@ static void note_sync(struct verdict_evidence *evidence, const struct verdict_si
         restart_signature_count(evidence, sight->now);
     bool is_mute = (follows && sight->is_in_set && evidence->run > 0) ||
                    (sight->answers && sight->has_wrong_key);
-    if (!is_mute)
+    if (!is_mute) {
         evidence->mute.ms = 0;
-    else if (evidence->mute.ms == 0)
+    } else if (evidence->mute.ms == 0) {
         evidence->mute = sight->now;
+        evidence->mute_height = sight->height;
+    }
 }
 
 /* --- judging --- */
@@ -105,6 +108,15 @@ static bool reaches_share(const struct verdict_account *account, uint64_t signat
 static int64_t patience_ms(const struct verdict_sight *sight)
 {
     return sight->limit_ms < TRIAL_MUTE_MS ? sight->limit_ms : TRIAL_MUTE_MS;
+}
+
+/* Returns whether the version has had the time and the blocks to sign, and has not. On a chain with
+ * few blocks, the latest ones can all be from before its start. */
+static bool signs_nothing(const struct verdict_evidence *evidence,
+                          const struct verdict_sight *sight)
+{
+    return has_lasted(evidence->mute, sight, patience_ms(sight)) &&
+           (sight->has_wrong_key || sight->height >= evidence->mute_height + MUTE_BLOCKS);
 }
 
 /* Returns whether the validator signs a far smaller share of the blocks than before. The longest
@@ -128,7 +140,7 @@ static enum verdict find_failure(const struct verdict_account *account,
         !evidence->has_opened && !has_lasted(evidence->progress, sight, MIGRATION_PAUSE_MS);
     if (sight->has_wrong_hash && sight->chain != VERDICT_CHAIN_HALTED)
         return VERDICT_WRONG_HASH;
-    if (has_lasted(evidence->mute, sight, patience_ms(sight)))
+    if (signs_nothing(evidence, sight))
         return VERDICT_SIGNS_NOTHING;
     if (signs_too_little(account, evidence, sight))
         return VERDICT_SIGNS_TOO_LITTLE;

@@ -7,7 +7,7 @@
  *
  *     it fails when                                       unless
  *     its app hash differs from the chain's               the chain has halted
- *     it is in sync and signs nothing for a minute
+ *     it is in sync and signs nothing for a minute        fewer than three blocks have come
  *     it signs far less than before                       that was one outage
  *     it makes no progress for `limit_ms`                 it is in sync with a chain that is idle or proven to have halted
  *     it misses a block and the budget is used up         it migrates, and there is no backup to return to
@@ -87,6 +87,7 @@ struct verdict_evidence {
     uint32_t signatures, misses;
     uint32_t run, longest_run; /* of missed blocks */
     struct instant mute;       /* since when it is in sync and signs nothing; 0: that is not so */
+    uint64_t mute_height;      /* the node's height then */
     bool has_signed_last;      /* the latest block that was counted */
 };
 

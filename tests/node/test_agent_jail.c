@@ -139,6 +139,26 @@ static void a_further_version_inherits_unseen_blocks_only_before_jail(void **sta
     }
 }
 
+static void a_version_on_a_slow_chain_gets_blocks_to_sign(void **state)
+{
+    (void)state;
+    struct verdict_account account = {.budget = VERDICT_NO_BUDGET};
+    struct verdict_evidence evidence = {.run = 0};
+    struct verdict_sight sight = {.now = {1},
+                                  .limit_ms = 10 * MINUTE_MS,
+                                  .chain = VERDICT_CHAIN_IDLES,
+                                  .answers = true,
+                                  .is_in_sync = true,
+                                  .height = 60,
+                                  .is_in_set = true};
+    assert_int_equal(verdict_judge(&account, &evidence, &sight), VERDICT_OPEN);
+    for (; sight.height <= 63; sight.height++, sight.now.ms += 5 * MINUTE_MS) {
+        verdict_count_block(&account, &evidence, false);
+        assert_int_equal(verdict_judge(&account, &evidence, &sight),
+                         sight.height < 63 ? VERDICT_OPEN : VERDICT_SIGNS_NOTHING);
+    }
+}
+
 static void a_maintenance_close_to_jail_is_critical(void **state)
 {
     (void)state;
@@ -209,6 +229,7 @@ int main(void)
         TEST(jail_renews_the_budget),
         TEST(an_earlier_jail_renews_nothing),
         TEST(jail_leaves_a_waived_budget_waived),
+        TEST(a_version_on_a_slow_chain_gets_blocks_to_sign),
         TEST(a_further_version_inherits_unseen_blocks_only_before_jail),
         TEST(a_maintenance_close_to_jail_is_critical),
         TEST(a_validator_that_signs_close_to_jail_is_calm),
