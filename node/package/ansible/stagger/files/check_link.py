@@ -2,13 +2,16 @@
 
 Fails if the node is a sentry of a group with validators, and none of them lists it as a peer. The command is `stagger status --json`.
 """
+from __future__ import annotations
+
 import json
 import subprocess
 import sys
 import urllib.request
+from typing import Any
 
 
-def ask_node(member, method):
+def ask_node(member: dict[str, Any], method: str) -> Any:
     """Returns the result of a member's RPC, or an empty one. Like the agent, it uses no proxy."""
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
@@ -19,7 +22,7 @@ def ask_node(member, method):
         return {}
 
 
-def main():
+def main() -> None:
     status = json.loads(subprocess.check_output(sys.argv[1:]))
     members = (status.get("group") or {}).get("members", [])
     validators = [member for member in members if member["validator"]]
