@@ -160,7 +160,7 @@ class Turn(unittest.TestCase):
         with turned("v2") as (home, tool):
             self.assertRegex(tool.ask("check v2", "checked"), "^checked ok .*/v2/bin/noded is there")
             (home.home / "data" / "linked").symlink_to("/etc")
-            self.assertRegex(tool.ask("check v2", "checked"), "^checked failed .*backup of the data: .*linked: is a sym")
+            self.assertRegex(tool.ask("check v2", "checked"), "^checked failed .*backup of the data .*linked: is a sym")
             self.assertIn("checked ok", tool.ask("check ", "checked"))
             self.assertIn("checked ok", tool.ask("check genesis", "checked"), "it is that: no backup is due")
             self.assertRegex(install(tool, "v2"), "^ended reinit failed .*linked: is a symbolic link")
