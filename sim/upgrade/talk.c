@@ -87,6 +87,8 @@ static void mark_entry_changed(struct gossip_group *group, uint32_t position)
 {
     struct change_mark *marks = group->marks, *this = &marks[position],
                        *first = &marks[group->roll.count];
+    group->has_statements |=
+        group->voices[position].left > 0 || group->voices[position].against > 0;
     this->version = group->version + 1;
     marks[this->newer].older = this->older;
     marks[this->older].newer = this->newer;
@@ -164,7 +166,8 @@ static void merge_changes(struct gossip_group *to, const struct gossip_group *fr
          i = from->marks[i].older) {
         const struct roll_voice *theirs = &from->voices[i], *known = &to->voices[i];
         bool newer = from->marks[i].edition > to->marks[i].edition;
-        bool more = theirs->left > known->left || theirs->against > known->against;
+        bool more = from->has_statements &&
+                    (theirs->left > known->left || theirs->against > known->against);
         if (!newer && !more)
             continue;
         if (newer) {

@@ -153,7 +153,8 @@ struct gossip_group {
     int64_t slow_by_ms, next_ms;   /* the delay of a slow link, and its next exchange */
     int64_t heard_power;           /* the power that it had heard of at its last round */
     bool changed, heard;
-    bool is_routine; /* see network_classify_news() */
+    bool has_statements; /* some member has left an attempt, or is against one */
+    bool is_routine;     /* see network_classify_news() */
 };
 
 /* The reasons why a node's state can differ from the majority's. */
