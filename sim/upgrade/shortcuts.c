@@ -107,6 +107,18 @@ void network_classify_news(const struct network *net, struct gossip_group *group
     group->is_routine = power == group->heard_power && sum_heard_power(group, ROLL_STOPPED) == 0 &&
                         sum_heard_power(group, ROLL_AGAINST) == 0;
     group->heard_power = power;
+    group->genesis_power = sum_heard_power(group, ROLL_GENESIS);
+}
+
+/* Returns whether the agreement on the genesis might be complete for the host's agent: all agents
+ * or two thirds have named one, or it has waited for long enough. */
+static bool may_have_agreement(const struct network *net, const struct network_host *host)
+{
+    const struct gossip_group *group = &net->groups[host->group];
+    int64_t named = group->genesis_power + host->power;
+    int64_t waited_ms = net->now_ms + host->skew_ms - host->ladder.memory.since.ms;
+    return named >= group->heard_power || network_has_quorum(net, named) ||
+           waited_ms >= net->policy.agree_ms;
 }
 
 bool network_needs_routine_news(const struct network *net, const struct network_host *host)
@@ -121,6 +133,8 @@ bool network_needs_routine_news(const struct network *net, const struct network_
     case LADDER_LAUNCHED:
     case LADDER_ENROLLED:
         return net->proven >= 0;
+    case LADDER_AGREEING:
+        return net->proven >= 0 || may_have_agreement(net, host);
     case LADDER_PROVEN:
         return false;
     default:

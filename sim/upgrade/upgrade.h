@@ -152,6 +152,7 @@ struct gossip_group {
     int64_t until_ms[LINK_FAULTS]; /* when each fault ends */
     int64_t slow_by_ms, next_ms;   /* the delay of a slow link, and its next exchange */
     int64_t heard_power;           /* the power that it had heard of at its last round */
+    int64_t genesis_power;         /* ... and how much of it had named a genesis */
     bool changed, heard;
     bool has_statements; /* some member has left an attempt, or is against one */
     bool is_routine;     /* see network_classify_news() */
