@@ -52,6 +52,7 @@ struct driver {
     bool accepted;                 /* and taken */
     bool ran, running;             /* the command of this step has ended, is running */
     bool reset, reloaded;  /* the failure of before was forgotten; the file was read again */
+    bool was_up;           /* in this step; if it is down again, its operator can have stopped it */
     uint32_t runs;         /* of the unit, as far as this step has seen them begin */
     uint64_t active_since; /* systemd's time of the run that is waited for, */
     int64_t active_ms;     /* and ours when it was first seen */
@@ -239,13 +240,14 @@ static void start(struct driver *d)
     bool dead = is_down(state) && !state->has_job;
     if (!is_usable(d, &fault)) {
         end_step(d, false, "%s", fault.text);
-    } else if (is(state->sub, "auto-restart") || (dead && d->accepted)) {
+    } else if (is(state->sub, "auto-restart") || (dead && (d->accepted || d->was_up))) {
         fail_start(d);
     } else if (is_up(state) && d->runs > 1) {
         end_step(d, false,
                  "the unit %s did not come up: it ends, and is started again; see journalctl -u %s",
                  d->name, d->name);
     } else if (is_up(state) && !state->has_job) {
+        d->was_up = true;
         settle(d);
     } else if (dead && !d->reset && (is(state->active, "failed") || d->job->step == STEP_RESTORE)) {
         /* also the count of starts, which one that exits again and again has used up */
@@ -508,6 +510,7 @@ static void step(void *driver, const struct runtime_job *job)
     assert(d->job == NULL);
     d->job = job;
     d->asked = d->accepted = d->ran = d->running = d->reset = d->reloaded = false;
+    d->was_up = false;
     d->lost_since_ms = 0;
     d->runs = 0;
     d->active_ms = zclock_mono();
