@@ -66,8 +66,8 @@ def measure_kinds(kinds: list[str], validators: int, runs: int) -> Iterator[bool
     for kind in kinds:
         times = []
         for count in (validators, 10 * validators):
-            repeats = 1 if kind == "replay" else runs
-            words = KINDS[kind].format(n=count) + " --quiet" + f" --runs {runs} --jobs 1" * (kind != "replay")
+            repeats = 1 if kind == "replay" else runs * 10 * validators // count  # both sizes take about as long, under the same noise
+            words = KINDS[kind].format(n=count) + " --quiet" + f" --runs {repeats} --jobs 1" * (kind != "replay")
             seconds, _, status = min(run_simulator(words) for _ in range(TRIES))
             assert status == 0, (kind, count, status)
             times.append((seconds - start_s) / repeats)
