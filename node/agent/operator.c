@@ -212,11 +212,13 @@ static json_t *aim_reboot(struct agent *agent, const struct agent_request *reque
  * that needs the restart. */
 static void say_refusal(struct agent *agent, json_t *answer)
 {
-    if (!in_bool(answer, "ok") && !*agent->desk->reboot.target)
-        agreed_note_turn_refusal(agent, in_text(answer, "text"));
-    if (!in_bool(answer, "ok"))
-        agent_say(agent, LEVEL_UNUSUAL, "no turn is requested to install %.80s: %.250s",
-                  agent->desk->reboot.target, in_text(answer, "text"));
+    const char *target = agent->desk->reboot.target, *text = in_text(answer, "text");
+    if (!in_bool(answer, "ok")) {
+        if (!*target)
+            agreed_note_turn_refusal(agent, text);
+        agent_say(agent, LEVEL_UNUSUAL, "no turn is requested to install %.80s: %.250s", target,
+                  text);
+    }
     json_decref(answer);
 }
 

@@ -85,7 +85,7 @@ void guard_begin_budget(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
     const struct signatures count = count_signatures(agent);
-    guard_note_health(agent);
+    record->health = classify_node_health(agent, count);
     record->account = (struct verdict_account){
         .budget = compute_miss_budget(agent),
         .share_before = count.blocks > 0 ? count.signs * VERDICT_ALL / count.blocks : VERDICT_ALL};

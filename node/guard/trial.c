@@ -218,9 +218,9 @@ static enum coord_step_kind begin_install(struct agent *agent)
     const char *target = runtime_target(agent->runtime);
     if (record->stage == TRIAL_NONE)
         begin_change(agent);
+    /* A driver that sees versions keeps the upgrade's as the previous one. */
     if (*runtime_installed(agent->runtime))
-        record->has_switched =
-            false; /* the driver keeps the upgrade's version as the previous one */
+        record->has_switched = false;
     bool returns = record->wants_return && (!*target || is_target_previous_version(agent));
     if (record->stage == TRIAL_INSTALLED && (returns || is_replacing_silent_version(agent)))
         begin_rollback(agent);
