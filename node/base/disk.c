@@ -84,6 +84,14 @@ bool disk_allows(const char *path, int mode)
     return faccessat(AT_FDCWD, path, mode, getuid() == geteuid() ? 0 : AT_EACCESS) == 0;
 }
 
+int64_t disk_read_mtime_ns(const char *path)
+{
+    struct stat about;
+    if (stat(path, &about) != 0)
+        return 0;
+    return (int64_t)about.st_mtim.tv_sec * 1000000000 + about.st_mtim.tv_nsec;
+}
+
 bool disk_same(const char *one, const char *other)
 {
     struct stat a, b;

@@ -56,6 +56,9 @@ int disk_folder_at(int above, const char *path, struct fault *fault);
  * access(2). Sets errno if not. */
 bool disk_allows(const char *path, int mode);
 
+/* Returns when a file was last written, in ns, or 0 if there is none. */
+int64_t disk_read_mtime_ns(const char *path);
+
 /* Returns whether both paths refer to the same file or folder. */
 bool disk_same(const char *one, const char *other);
 

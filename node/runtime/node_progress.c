@@ -33,14 +33,6 @@ static uint64_t sum_session_ticks(int pid)
     return all;
 }
 
-static int64_t read_mtime_ns(const char *path)
-{
-    struct stat about;
-    return stat(path, &about) == 0
-               ? (int64_t)about.st_mtim.tv_sec * 1000000000 + about.st_mtim.tv_nsec
-               : 0;
-}
-
 /* Returns the latest time that changed() gives for the folder's entries with this extension; 0 if there are none. */
 static int64_t find_latest_change(const char *folder, const char *ending,
                                   int64_t (*changed)(const char *))
@@ -62,7 +54,8 @@ static int64_t find_latest_change(const char *folder, const char *ending,
 /* Returns when a database last got a new file or wrote to its log, in nanoseconds. */
 static int64_t find_database_mtime(const char *path)
 {
-    int64_t folder = read_mtime_ns(path), log = find_latest_change(path, ".log", read_mtime_ns);
+    int64_t folder = disk_read_mtime_ns(path),
+            log = find_latest_change(path, ".log", disk_read_mtime_ns);
     return folder > log ? folder : log;
 }
 

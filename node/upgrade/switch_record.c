@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
+#include "node/base/disk.h"
 #include "node/base/json_value.h"
 #include "node/base/rights.h"
 
@@ -55,12 +55,9 @@ bool switch_record_save(const char *dir, const struct switch_record *record, str
 static int64_t read_written_ns(const char *folder, const char *name)
 {
     char path[PATH_MAX];
-    struct stat about;
     snprintf(path, sizeof path, "%s/%s", folder, name);
     RIGHTS_FOR(path);
-    if (stat(path, &about) != 0)
-        return 0;
-    return (int64_t)about.st_mtim.tv_sec * 1000000000 + about.st_mtim.tv_nsec;
+    return disk_read_mtime_ns(path);
 }
 
 bool switch_record_precedes_request(const char *dir, const char *home)
