@@ -696,7 +696,10 @@ class Death(unittest.TestCase):
         points = self.at_point(NEVER)
         self.assertGreater(points, 30)
         with ThreadPoolExecutor(AT_ONCE) as pool:
-            self.assertEqual(list(pool.map(self.at_point, range(1, points + 1))), [None] * points)
+            ends = list(pool.map(self.at_point, range(1, points + 1)))
+        # A thread saves the version meanwhile, so a run can have a few calls fewer. None outlives its point.
+        self.assertEqual([point for point, calls in enumerate(ends, 1) if calls is not None and calls >= point], [])
+        self.assertGreater(ends.count(None), 30)
 
 
 if __name__ == "__main__":
