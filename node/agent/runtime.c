@@ -245,6 +245,7 @@ bool agent_runtime_start(struct agent *agent, struct fault *fault)
         .note = on_note,
         .add_start_facts = add_start_facts,
         .take_start_answer = take_start_answer,
+        .note_start = guard_note_start,
         .stays_ms = on_stop,
     };
     if (!agent->node.wake && !wake_open(&agent->node.wake, agent->loop, on_wake, agent, fault))

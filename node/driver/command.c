@@ -8,6 +8,8 @@
 #include "node/base/packages.h"
 #include "node/base/wake.h"
 #include "node/driver/binary_command.h"
+#include "node/home/places.h"
+#include "node/runtime/node_progress.h"
 #include "proto/base/input.h"
 
 #define HEALTH_MS 30000      /* between two looks */
@@ -27,6 +29,7 @@ enum doing {
 struct command {
     struct runtime *runtime;
     const struct settings *settings;
+    const struct runtime_facts *facts;
     const struct runtime_job *job;
     enum doing doing;
     int64_t packages_ms; /* for how long the reboot has waited for them */
@@ -39,7 +42,7 @@ struct command {
     struct wake *wake;
 };
 
-static void end(struct command *command, bool ok, const char *text)
+static void forget_job(struct command *command)
 {
     command->job = NULL;
     command->doing = DOING_NOTHING;
@@ -47,6 +50,11 @@ static void end(struct command *command, bool ok, const char *text)
         wake_set(command->wake, HEALTH_MS);
     else
         wake_stop(command->wake);
+}
+
+static void end(struct command *command, bool ok, const char *text)
+{
+    forget_job(command);
     runtime_ended(command->runtime, ok, "%s", text);
 }
 
@@ -64,9 +72,19 @@ static void health_set(struct command *command, enum runtime_health health, cons
 /* --- health --- */
 
 static void health_ask(struct command *command);
+static void start(struct command *command);
+
+/* Returns whether a node holds the databases, which shows that it runs without any command. */
+static bool are_databases_locked(const struct command *command)
+{
+    const char *home = place_home(command->settings);
+    return home && node_progress_has_locked_databases(home);
+}
 
 static void on_health_start(struct command *command, bool ok, const char *text)
 {
+    if (command->facts->is_migrating) /* its budget limits the wait */
+        command->deadline_ms = zclock_mono() + timeout_ms(command);
     if (ok) {
         health_set(command, RUNTIME_UP, "the node runs");
         end(command, true, "started, and command.health reports that it is running");
@@ -76,17 +94,6 @@ static void on_health_start(struct command *command, bool ok, const char *text)
     } else {
         wake_set(command->wake, HEALTH_START_MS);
     }
-}
-
-/* Hands a START back to the runtime, since the node has turned out to be down. The runtime took it
- * for running, and so has not asked whether it can start. */
-static void ask_before_start(struct command *command)
-{
-    command->job = NULL;
-    command->doing = DOING_NOTHING;
-    command->health = RUNTIME_DOWN;
-    wake_set(command->wake, HEALTH_MS);
-    runtime_drive(command->runtime);
 }
 
 static void on_health(void *driver, bool ok, const char *text)
@@ -99,7 +106,8 @@ static void on_health(void *driver, bool ok, const char *text)
     } else if (command->doing == DOING_LOOK && ok) {
         end(command, true, "command.health reports that it is already running");
     } else if (command->doing == DOING_LOOK) {
-        ask_before_start(command);
+        command->health = RUNTIME_DOWN;
+        start(command);
     } else if (command->doing == DOING_HEALTH) {
         on_health_start(command, ok, text);
     } else if (command->doing == DOING_NOTHING) {
@@ -147,7 +155,10 @@ static void on_started(void *driver, bool ok, const char *text)
 
 static void start(struct command *command)
 {
-    run(command, SETTING_COMMAND_START, on_started);
+    if (runtime_confirm_start(command->runtime))
+        run(command, SETTING_COMMAND_START, on_started);
+    else
+        forget_job(command);
 }
 
 /* A node that is started beside itself ends, and the operator's script may then take it for the one that runs. */
@@ -172,6 +183,8 @@ static void on_given_up(void *driver, bool ok, const char *text)
 static void on_restored(void *driver, bool ok, const char *text)
 {
     struct command *command = driver;
+    if (are_databases_locked(command)) /* some scripts start the node themselves */
+        command->health = RUNTIME_UNKNOWN;
     if (ok || runtime_starts_anyway(command->runtime, text))
         start(command);
     else
@@ -252,7 +265,10 @@ static void step(void *driver, const struct runtime_job *job)
         run(command, SETTING_COMMAND_STOP, on_stopped);
     else if (job->step == STEP_START && command->health == RUNTIME_UP)
         look(command);
-    else if (job->step == STEP_START)
+    else if (job->step == STEP_START && command->health == RUNTIME_UNKNOWN &&
+             are_databases_locked(command))
+        end(command, true, "the node is already running: it holds its databases");
+    else if (job->step == STEP_START || job->only_starts)
         start(command);
     else if (job->step == STEP_RESTORE && !stopped)
         run(command, SETTING_COMMAND_STOP, on_given_up);
@@ -381,6 +397,7 @@ static void *create(struct runtime *runtime, const struct runtime_config *config
     assert(command);
     command->runtime = runtime;
     command->settings = config->settings;
+    command->facts = config->facts;
     command->wake = wake_create(config->loop, on_wake, command);
     if (command->wake)
         return command;

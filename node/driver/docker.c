@@ -84,7 +84,7 @@ static void note_node(struct driver *d, const struct docker_container *node)
 
 /* --- the end of a step --- */
 
-static void end_step(struct driver *d, bool ok, const char *text)
+static void forget_job(struct driver *d)
 {
     docker_cancel(&d->call);
     docker_cancel(&d->inside.call);
@@ -94,6 +94,11 @@ static void end_step(struct driver *d, bool ok, const char *text)
     wake_stop(d->wake);
     d->job = NULL;
     docker_watch_now(&d->watch);
+}
+
+static void end_step(struct driver *d, bool ok, const char *text)
+{
+    forget_job(d);
     runtime_ended(d->runtime, ok, "%s", text);
 }
 
@@ -365,8 +370,11 @@ static void decide(struct driver *d)
         d->look.seen.node.health = DOCKER_NO_CHECK;
     d->look.seen.settled = has_settled(d);
     d->next = docker_next(d->job->step, &d->look.seen, &fault);
+    bool starts = d->next.action == PAIR_START || d->next.action == PAIR_BEGIN;
     if (d->next.action != PAIR_WAIT && d->rounds++ > ROUNDS_MAX)
         end_step(d, false, "the containers keep changing: is someone else working on them?");
+    else if (starts && !runtime_confirm_start(d->runtime))
+        forget_job(d);
     else
         carry_out(d, &fault);
 }

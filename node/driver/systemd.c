@@ -52,7 +52,6 @@ struct driver {
     bool accepted;                 /* and taken */
     bool ran, running;             /* the command of this step has ended, is running */
     bool reset, reloaded;  /* the failure of before was forgotten; the file was read again */
-    bool was_up;           /* in this step; if it is down again, its operator can have stopped it */
     uint32_t runs;         /* of the unit, as far as this step has seen them begin */
     uint64_t active_since; /* systemd's time of the run that is waited for, */
     int64_t active_ms;     /* and ours when it was first seen */
@@ -230,7 +229,18 @@ static void settle(struct driver *d)
         end_step(d, true, "the unit %s is %s (%s)", d->name, d->unit.state.active,
                  d->unit.state.sub);
     else
-        wake_set(d->wake, left_ms);
+        wake_set(d->wake, left_ms < LOOK_MS ? left_ms : LOOK_MS);
+}
+
+static void start_unit_if_allowed(struct driver *d)
+{
+    if (!runtime_confirm_start(d->runtime)) {
+        d->job = NULL;
+        rest(d);
+        return;
+    }
+    runtime_progress(d->runtime, -1, "starting the unit %s", d->name);
+    ask(d, BUS_UNIT_START);
 }
 
 static void start(struct driver *d)
@@ -240,22 +250,20 @@ static void start(struct driver *d)
     bool dead = is_down(state) && !state->has_job;
     if (!is_usable(d, &fault)) {
         end_step(d, false, "%s", fault.text);
-    } else if (is(state->sub, "auto-restart") || (dead && (d->accepted || d->was_up))) {
+    } else if (is(state->sub, "auto-restart") || (dead && d->accepted)) {
         fail_start(d);
     } else if (is_up(state) && d->runs > 1) {
         end_step(d, false,
                  "the unit %s did not come up: it ends, and is started again; see journalctl -u %s",
                  d->name, d->name);
     } else if (is_up(state) && !state->has_job) {
-        d->was_up = true;
         settle(d);
     } else if (dead && !d->reset && (is(state->active, "failed") || d->job->step == STEP_RESTORE)) {
         /* also the count of starts, which one that exits again and again has used up */
         d->reset = true;
         ask(d, BUS_UNIT_RESET);
     } else if (dead || (is_down(state) && !d->asked)) {
-        runtime_progress(d->runtime, -1, "starting the unit %s", d->name);
-        ask(d, BUS_UNIT_START);
+        start_unit_if_allowed(d);
     } else {
         rest(d);
     }
@@ -324,7 +332,8 @@ static void decide(struct driver *d)
     if (d->unit.demand != NULL || d->running)
         return;
     bool given = settings_given(d->settings, SETTING_SYSTEMD_REINIT);
-    bool last = d->job->step == STEP_START || (d->job->step == STEP_RESTORE && !given);
+    bool last = d->job->step == STEP_START || d->job->only_starts ||
+                (d->job->step == STEP_RESTORE && !given);
     if (last || (d->ran && d->job->step == STEP_RESTORE && (d->reloaded || !state->needs_reload)))
         start(d);
     else if (!is_down(state))
@@ -510,7 +519,6 @@ static void step(void *driver, const struct runtime_job *job)
     assert(d->job == NULL);
     d->job = job;
     d->asked = d->accepted = d->ran = d->running = d->reset = d->reloaded = false;
-    d->was_up = false;
     d->lost_since_ms = 0;
     d->runs = 0;
     d->active_ms = zclock_mono();

@@ -97,7 +97,7 @@ void guard_drop_signing_copy(struct agent *agent);
 
 /* Records that the node is about to start. It can then sign beyond the agent's copy of the signing
  * state, so the copy no longer counts as read after the node's last exit ("final"). */
-void guard_note_signing_allowed(struct agent *agent);
+void guard_note_start(void *agent);
 
 /* --- start.c: the agent's part of each start, for struct runtime_config --- */
 
@@ -105,7 +105,7 @@ void guard_note_signing_allowed(struct agent *agent);
  * unfinished rollback, the signing state, and whether it is too early. */
 void guard_add_start_facts(void *agent, struct start_facts *facts);
 /* Carries out and records the answer of start_decide(): restores or discards the agent's copy of
- * the signing state, and notes an allowed start. Returns the answer, or a refusal if the copy
+ * the signing state. Returns the answer, or a refusal if the copy
  * cannot be restored. */
 enum start_answer guard_apply_start_answer(void *agent, enum start_answer answer,
                                            struct fault *why);

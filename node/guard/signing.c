@@ -178,8 +178,9 @@ static void raise_signing_copy(struct agent *agent, struct signing_state *file)
 {
     struct guard_signing *s = &agent->guard.signing;
     const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
-    if (!s->copy.content || s->read_ms == 0 || s->was_down)
+    if (!s->copy.content || !s->is_owner_current)
         s->owner = signing_owner_read(place_home(agent->settings));
+    s->is_owner_current = true;
     if (file->point.height != s->copy.point.height)
         s->has_chain_halted = false;
     if (view) {
@@ -192,11 +193,13 @@ static void raise_signing_copy(struct agent *agent, struct signing_state *file)
     file->content = NULL;
 }
 
-/* Returns whether the node's key or network differs from those for which the copy was made. */
-static bool has_key_or_network_changed(const struct agent *agent)
+/* Returns how the node's key and network differ from those for which the copy was made. The copy
+ * says nothing about another key, but it is kept: operators sync a node with a throwaway key, and
+ * then put the validator's back. */
+static enum signing_owner_change find_owner_change(const struct agent *agent)
 {
     const struct signing_owner now = signing_owner_read(place_home(agent->settings));
-    return signing_owners_differ(&now, &agent->guard.signing.owner);
+    return signing_compare_owners(&now, &agent->guard.signing.owner);
 }
 
 /* Logs that the network has restarted, and discards the copy of the signing state. */
@@ -222,8 +225,8 @@ static bool is_implausible_height(const struct agent *agent, struct signing_poin
 }
 
 /* Reads the node's signing state, and makes it the agent's copy if it is higher and plausible.
- * Drops the copy if a running node has a lower state and a different key or network. Returns
- * whether the copy must be saved. */
+ * Drops the copy if a running node has a lower state and a different network. Returns whether
+ * the copy must be saved. */
 static bool update_copy_from_file(struct agent *agent, bool is_down)
 {
     struct guard_signing *s = &agent->guard.signing;
@@ -235,13 +238,14 @@ static bool update_copy_from_file(struct agent *agent, bool is_down)
         s->is_final = false;
     } else if (file.content) {
         if (signing_is_lower(file.point, s->copy.point) && !is_down &&
-            has_key_or_network_changed(agent))
+            find_owner_change(agent) == OWNER_OTHER_NETWORK)
             guard_drop_signing_copy(agent);
         rises = signing_is_lower(s->copy.point, file.point);
         if (!signing_is_lower(file.point, s->copy.point))
             s->is_final = is_down;
     }
-    s->is_file_lower = is_read && signing_is_lower(file.point, s->copy.point);
+    s->is_file_lower = is_read && signing_is_lower(file.point, s->copy.point) &&
+                       find_owner_change(agent) != OWNER_OTHER_KEY;
     if (rises)
         raise_signing_copy(agent, &file);
     s->is_final = s->is_final && is_down && s->copy.content;
@@ -270,6 +274,7 @@ void guard_poll_signing_state(struct agent *agent, bool at_once)
     record_height_while_down(agent, is_down);
     bool has_changed = is_due && update_copy_from_file(agent, is_down);
     s->was_down = is_down;
+    s->is_owner_current &= !is_down;
     s->has_chain_halted = s->copy.content && has_chain_halted_at_copy(agent);
     if (has_changed || s->has_chain_halted != had_halted)
         save_signing_copy(agent);
@@ -296,17 +301,18 @@ struct signing_facts guard_gather_signing_facts(struct agent *agent)
     guard_poll_signing_state(agent, true);
     if (!s->path || agent->life.suspended || !signing_state_read(s->path, &file))
         return (struct signing_facts){.is_guarded = false};
-    const struct signing_facts facts = {
-        .is_guarded = true,
-        .file = file.point,
-        .copy = s->copy.point,
-        .is_copy_final = s->is_final,
-        .has_chain_halted = s->has_chain_halted,
-        .has_chain_passed = s->down_height > 0 &&
-                            others->height >= s->down_height + PASSED_BLOCKS &&
-                            others->height > s->copy.point.height,
-        .has_network_restarted =
-            signing_is_lower(file.point, s->copy.point) && has_key_or_network_changed(agent)};
+    enum signing_owner_change change =
+        signing_is_lower(file.point, s->copy.point) ? find_owner_change(agent) : OWNER_SAME;
+    const struct signing_facts facts = {.is_guarded = change != OWNER_OTHER_KEY,
+                                        .file = file.point,
+                                        .copy = s->copy.point,
+                                        .is_copy_final = s->is_final,
+                                        .has_chain_halted = s->has_chain_halted,
+                                        .has_chain_passed =
+                                            s->down_height > 0 &&
+                                            others->height >= s->down_height + PASSED_BLOCKS &&
+                                            others->height > s->copy.point.height,
+                                        .has_network_restarted = change == OWNER_OTHER_NETWORK};
     signing_state_clear(&file);
     return facts;
 }
@@ -336,8 +342,9 @@ void guard_create_blank_signing_state(struct agent *agent)
 {
     const struct guard_signing *s = &agent->guard.signing;
     struct fault fault;
-    if (!agent_is_follower(agent) || !s->path || s->copy.content || disk_allows(s->path, F_OK) ||
-        errno != ENOENT)
+    if (!agent_is_follower(agent) || !s->path || disk_allows(s->path, F_OK) || errno != ENOENT)
+        return;
+    if (s->copy.content && find_owner_change(agent) != OWNER_OTHER_KEY)
         return;
     if (signing_state_write(s->path, NULL, &fault))
         agent_say(
@@ -362,11 +369,12 @@ bool guard_reset_signing_state(struct agent *agent, struct fault *fault)
     return true;
 }
 
-void guard_note_signing_allowed(struct agent *agent)
+void guard_note_start(void *owner)
 {
+    struct agent *agent = owner;
     struct guard_signing *s = &agent->guard.signing;
     bool has_changed = s->is_final || s->needs_restart;
-    s->is_final = s->needs_restart = s->was_stopped = false;
+    s->is_final = s->needs_restart = s->was_stopped = s->is_owner_current = false;
     s->down_height = 0;
     if (has_changed)
         save_signing_copy(agent);

@@ -93,22 +93,26 @@ uint64_t guard_count_early_blocks(const struct agent *agent, int64_t *ms)
 }
 
 /* Returns whether the node's start must wait because of double_sign_check_height, and records the
- * delay. A chain that makes no blocks might need this very node, so then the delay runs out. */
+ * delay. The chain might need this very node, or only this node might show the blocks, so the delay
+ * runs out if no block is seen. It does not begin again before the node has made progress. */
 static bool delay_start_if_too_early(struct agent *agent)
 {
+    struct agent_node *node = &agent->node;
     int64_t now_ms = zclock_mono(), ms;
-    uint64_t blocks = guard_count_early_blocks(agent, &ms), before = agent->node.early_blocks;
-    agent->node.early_blocks = blocks != before || now_ms < agent->node.early_end_ms ? blocks : 0;
-    if (agent->node.early_blocks == 0)
-        return false;
-    if (before == 0)
+    uint64_t blocks = guard_count_early_blocks(agent, &ms);
+    bool has_run_since = agent->guard.progress.rose_ms > node->early_wait.since_ms;
+    if (blocks != node->early_wait.blocks || has_run_since) {
+        node->early_wait.blocks = blocks;
+        node->early_wait.since_ms = now_ms;
+    }
+    bool waits = blocks > 0 && now_ms - node->early_wait.since_ms < EARLY_STILL_MS + 2 * ms;
+    if (waits && node->early_blocks == 0)
         agent_say(agent, LEVEL_INFO,
                   "the node starts %" PRIu64 " blocks from now: it would exit before, because of "
                   "its double_sign_check_height",
                   blocks);
-    if (blocks != before)
-        agent->node.early_end_ms = now_ms + EARLY_STILL_MS + 2 * ms;
-    return true;
+    node->early_blocks = waits ? blocks : 0;
+    return waits;
 }
 
 /* --- the question and its answer --- */
@@ -136,8 +140,6 @@ enum start_answer guard_apply_start_answer(void *owner, enum start_answer answer
         guard_drop_signing_copy(agent);
     if (answer == START_NOW && !agent->life.suspended)
         guard_create_blank_signing_state(agent);
-    if (start_is_allowed(answer))
-        guard_note_signing_allowed(agent);
     agent->guard.answer = answer;
     return answer;
 }

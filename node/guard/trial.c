@@ -446,6 +446,7 @@ static enum verdict judge_version(struct agent *agent, const struct verdict_sigh
 void guard_judge_trial(struct agent *agent, struct coord_node *node)
 {
     struct guard_trial *trial = &agent->guard.trial;
+    agent->node.facts.is_migrating = false;
     if (!agent->runtime || !guard_is_on_trial(agent))
         return;
     node->final = has_reached_upgrade(agent) || trial->record.has_switched;
@@ -456,6 +457,7 @@ void guard_judge_trial(struct agent *agent, struct coord_node *node)
         return;
     }
     const struct verdict_sight sight = gather_verdict_facts(agent, node);
+    agent->node.facts.is_migrating = sight.works && !sight.answers;
     trial->may_migrate_without_backup = may_migrate_without_backup(agent, &sight);
     if (agent->node.step != STEP_NONE) {
         node->overdue = is_step_overdue(agent, &sight);

@@ -149,8 +149,10 @@ static bool known_texts_differ(const char *one, const char *other)
     return *one && *other && strcmp(one, other) != 0;
 }
 
-bool signing_owners_differ(const struct signing_owner *one, const struct signing_owner *other)
+enum signing_owner_change signing_compare_owners(const struct signing_owner *one,
+                                                 const struct signing_owner *other)
 {
-    return known_texts_differ(one->key, other->key) ||
-           known_texts_differ(one->network, other->network);
+    if (known_texts_differ(one->network, other->network))
+        return OWNER_OTHER_NETWORK;
+    return known_texts_differ(one->key, other->key) ? OWNER_OTHER_KEY : OWNER_SAME;
 }

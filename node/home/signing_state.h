@@ -38,7 +38,13 @@ void signing_state_clear(struct signing_state *state);
  * key, and only both ends of the genesis. */
 struct signing_owner signing_owner_read(const char *home);
 
-/* Returns whether two signing states are known to belong to different keys or networks. */
-bool signing_owners_differ(const struct signing_owner *one, const struct signing_owner *other);
+enum signing_owner_change {
+    OWNER_SAME,      /* or it is not known to differ */
+    OWNER_OTHER_KEY, /* of the same network */
+    OWNER_OTHER_NETWORK,
+};
+
+enum signing_owner_change signing_compare_owners(const struct signing_owner *one,
+                                                 const struct signing_owner *other);
 
 #endif

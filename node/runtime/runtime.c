@@ -218,10 +218,24 @@ static bool starts(enum coord_step_kind step)
     return step == STEP_START || step == STEP_RESTORE;
 }
 
-enum start_answer runtime_may_start(struct runtime *runtime, struct fault *why)
+static enum start_answer ask_start_gate(struct runtime *runtime, struct fault *why)
 {
     const struct start_facts known = {.is_held_by_other = !host_lock_is_free(&runtime->hold)};
     return start_gate_ask(runtime, &runtime->config, known, why);
+}
+
+static void announce_start(const struct runtime *runtime)
+{
+    if (runtime->config.note_start)
+        runtime->config.note_start(runtime->config.owner);
+}
+
+enum start_answer runtime_may_start(struct runtime *runtime, struct fault *why)
+{
+    enum start_answer answer = ask_start_gate(runtime, why);
+    if (start_is_allowed(answer))
+        announce_start(runtime);
+    return answer;
 }
 
 /* False: the step waits in this phase, or has failed. While it waits for people, they can work on the node's data. */
@@ -232,7 +246,7 @@ static bool may_go_on(struct runtime *runtime, enum phase waiting, bool asks)
     if (answer != START_NOW)
         (void)fault_set(&why, "%s", runtime->hold.text);
     else if (asks && !runtime_sees_node(runtime))
-        answer = runtime_may_start(runtime, &why);
+        answer = ask_start_gate(runtime, &why);
     bool is_halted = answer == START_NOT_AT_HALT_HEIGHT;
     if (start_is_allowed(answer) || (is_halted && runtime->driver->is_parent)) /* it says that */
         return true;
@@ -260,6 +274,17 @@ void runtime_drive(struct runtime *runtime)
         return;
     runtime->phase = PHASE_DRIVER;
     runtime->driver->step(runtime->state, &runtime->job);
+}
+
+bool runtime_confirm_start(struct runtime *runtime)
+{
+    assert(runtime->phase == PHASE_DRIVER && starts(runtime->job.step));
+    if (!may_go_on(runtime, PHASE_GATE, true)) {
+        runtime->job.only_starts = true;
+        return false;
+    }
+    announce_start(runtime);
+    return true;
 }
 
 /* The hook before a start runs when the node may start; after it the question is asked again. */

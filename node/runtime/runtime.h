@@ -95,6 +95,7 @@ struct runtime_facts {
     bool is_switch;                /* the step is one of the switch at a height, */
     char plan[RUNTIME_TARGET_MAX]; /* for this upgrade; "" if it only restarts the node */
     enum runtime_backup backup;
+    bool is_migrating; /* the version on trial is busy, and has not opened its RPC yet */
 };
 
 struct runtime_job;
@@ -126,11 +127,13 @@ struct runtime_config {
     void (*also)(void *owner, const struct runtime_job *job, runtime_run_done *done, void *driver);
     /* Something that says nothing of the node's state. */
     void (*note)(void *owner, const char *text);
-    /* A node is about to be started: the owner adds what it knows, and is told the answer, which it carries out as far as the signing state
-     * is concerned. It returns the answer, or a refusal with `why` if that has failed. Both may be NULL. */
+    /* The runtime asks whether the node can start: the owner adds what it knows, and is told the answer, which it carries out as far as the
+     * signing state is concerned. It returns the answer, or a refusal with `why` if that has failed. Both may be NULL. */
     void (*add_start_facts)(void *owner, struct start_facts *facts);
     enum start_answer (*take_start_answer)(void *owner, enum start_answer answer,
                                            struct fault *why);
+    /* The last of those questions has allowed the start, which follows at once. It can be NULL. */
+    void (*note_start)(void *owner);
     /* A turn is about to stop the node. 0: it may; negative: the step ends; else when to ask again. Asked after the pre hook. */
     int64_t (*stays_ms)(void *owner);
 };
@@ -252,6 +255,7 @@ struct runtime_job {
     const char *target, *previous; /* "" for none */
     bool upgrade, back;            /* runtime_upgrade(): target is a version */
     bool is_switch;                /* at an upgrade's height */
+    bool only_starts;              /* the driver has done the rest of the step */
 };
 
 /* The previous version returns, and its data with it: its successor may have changed them. */
@@ -277,9 +281,16 @@ __attribute__((format(printf, 2, 3))) void runtime_fell(struct runtime *runtime,
 __attribute__((format(printf, 2, 3))) void runtime_note(struct runtime *runtime, const char *format,
                                                         ...);
 
-/* The question before each start (node/runtime/start_gate.h), for whoever starts the node outside of a step or late in one. */
+/* A driver calls one of the next two functions just before it starts the node (node/runtime/start_gate.h). The question at the beginning of
+ * a step is not enough: a maintenance can begin meanwhile, and the operator's commands can replace the signing state.
+ *
+ * This one is for a driver that also starts the node between steps, and handles a refusal itself. */
 #define RUNTIME_NOT_STARTED "it is not started: "
 enum start_answer runtime_may_start(struct runtime *runtime, struct fault *why);
+
+/* Returns whether the step can start the node now. If not, the driver forgets its job without runtime_ended(). It gets the job again, with
+ * `only_starts`, when the node can start. */
+MUST_CHECK bool runtime_confirm_start(struct runtime *runtime);
 
 /* The driver's part of the step follows; if that starts the node, as soon as it may. */
 void runtime_drive(struct runtime *runtime);

@@ -68,6 +68,7 @@ struct guard_signing {
     char *path; /* NULL: it is not guarded */
     int64_t found_ms, read_ms;
     bool was_down, was_stopped;
+    bool is_owner_current;   /* `owner` was read since the node's last start */
     bool is_file_lower;      /* than the copy, at the latest reading */
     uint64_t down_height;    /* of the chain when the node was first seen down */
     uint64_t made_up_height; /* in the state file of a version on trial; 0: none was seen */

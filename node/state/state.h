@@ -188,12 +188,15 @@ struct agent_node {
     /* A STOP waits for the block with this validator's last signature, or for `wake`. */
     bool held;
     struct wake *wake;
-    uint64_t early_blocks;   /* blocks for which its start is delayed; 0: no delay */
+    uint64_t early_blocks; /* blocks for which its start is delayed; 0: no delay */
+    struct {               /* the latest count of those, also after the delay has run out */
+        uint64_t blocks;
+        int64_t since_ms; /* zclock_mono() */
+    } early_wait;
     struct {                 /* an upgrade at an agreed height (upgrade/agreed.h); 0: none */
         uint64_t height;     /* at which the node is to halt */
         uint64_t restart_by; /* before which it needs a restart, to be armed or disarmed */
     } agreed;
-    int64_t early_end_ms; /* zclock_mono() at which the delay ends if no block comes */
 };
 
 /* --- the log and the status --- */

@@ -1,7 +1,7 @@
 /* A runtime on its own, for tests: takes commands from standard input, prints what it is told.
  *
- *     runtime_tool DIR [--FLAG=VALUE...]         DIR/kept holds what the runtime keeps
- *         step stop|reinit|start|restore, supervise, rest, hurry, closed, aim TARGET, instead TARGET, trial yes|no, check TARGET, ahead TARGET, quit, stop
+ *     runtime_tool DIR [--FLAG=VALUE...]         DIR/kept holds what the runtime keeps; while DIR/maintenance exists, no node can start
+ *         step stop|reinit|start|restore, supervise, rest, hurry, closed, aim TARGET, instead TARGET, trial yes|no, migrates yes|no, check TARGET, ahead TARGET, quit, stop
  *         upgrade stop|reinit|start VERSION, return stop|reinit|start VERSION, beside VERSION, export pre|post, fetch VERSION URL
  *         plan NAME TARGET|- no|yes ID WAY URL VERSION [ID WAY URL VERSION...]     what is beside the node; yes: the host is to be booted; services, boot, look
  *         falls, state, node, services, look, boot, health HEIGHT signing|in sync|stuck
@@ -401,6 +401,8 @@ static int obey(struct tool *tool, char *line)
         aim(tool, rest, true);
     else if (strcmp(line, "trial") == 0)
         tool->facts->trial = strcmp(rest, "yes") == 0;
+    else if (strcmp(line, "migrates") == 0)
+        tool->facts->is_migrating = strcmp(rest, "yes") == 0;
     else if (strcmp(line, "health") == 0)
         take_health(tool, rest);
     else if (strcmp(line, "check") == 0)
@@ -478,6 +480,13 @@ static int64_t time_of(const char *variable)
     return text ? strtoll(text, NULL, 10) : 0;
 }
 
+static void add_start_facts(void *owner, struct start_facts *facts)
+{
+    char path[ROOM];
+    snprintf(path, sizeof path, "%s/maintenance", ((const struct tool *)owner)->dir);
+    facts->is_in_maintenance = access(path, F_OK) == 0;
+}
+
 static int serve(struct tool *tool, struct settings *settings)
 {
     struct fault fault;
@@ -504,6 +513,7 @@ static int serve(struct tool *tool, struct settings *settings)
                                     .changed = on_changed,
                                     .note = on_note,
                                     .keep = on_keep,
+                                    .add_start_facts = add_start_facts,
                                     .also = on_also};
     const struct services_config services = {.loop = tool->loop,
                                              .settings = settings,

@@ -165,6 +165,28 @@ static void a_pause_until_the_boot(void **state)
 
 /* --- a node that looks for its own signatures --- */
 
+static bool is_start_delayed(void)
+{
+    struct start_facts facts = {.is_too_early = false};
+    desk_agent->node.step = STEP_START;
+    guard_add_start_facts(desk_agent, &facts);
+    desk_agent->node.step = STEP_NONE;
+    return facts.is_too_early;
+}
+
+/* One start asks several times, and without chain.others no block is seen meanwhile. */
+static void assert_delay_runs_out_once(void)
+{
+    assert_true(is_start_delayed());
+    desk_agent->node.early_wait.since_ms -= 3600000;
+    desk_agent->guard.progress.rose_ms = desk_agent->node.early_wait.since_ms;
+    assert_false(is_start_delayed());
+    assert_false(is_start_delayed());
+    desk_agent->guard.progress.rose_ms = zclock_mono();
+    assert_true(is_start_delayed());
+    guard_close_signing(desk_agent);
+}
+
 static void a_node_that_must_stay_away(void **unused)
 {
     (void)unused;
@@ -186,6 +208,7 @@ static void a_node_that_must_stay_away(void **unused)
     assert_int_equal(guard_read_double_sign_check(desk_agent), 7);
     desk_blocks(6);
     assert_int_equal(guard_count_early_blocks(desk_agent, &ms), 7);
+    assert_delay_runs_out_once();
     put_file(state, "{\"height\": \"1\", \"round\": 0, \"step\": 3}");
     /* nobody tells the head: no time has passed */
     assert_int_equal(guard_count_early_blocks(desk_agent, &ms), 7);

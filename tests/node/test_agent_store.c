@@ -166,6 +166,11 @@ enum start_answer guard_apply_start_answer(void *a, enum start_answer answer, st
     return answer;
 }
 
+void guard_note_start(void *a)
+{
+    (void)a;
+}
+
 void guard_note_switch(struct agent *a)
 {
     (void)a;

@@ -7,6 +7,7 @@ boot id, in the file that $STAGGER_BOOT_ID_FILE names.
 """
 import fcntl
 import os
+import shlex
 import signal
 import sys
 import unittest
@@ -64,6 +65,34 @@ class Commands(unittest.TestCase):
             tool.quit()
             self.assertIn("ended restore ok", world.commands(*flags).step("restore"))
             self.assertEqual(world.called(), ["stop", "stop", "restore", "start"])
+
+    def test_the_start_after_a_restore_waits_for_the_gate(self):
+        with World() as world:
+            mark = world.agent / "maintenance"
+            tool = world.commands(f"--command-restore={world.script('restore', f'touch {shlex.quote(str(mark))}')}")
+            tool.ask("step restore", "progress it is not started: it is stopped for maintenance")
+            self.assertEqual(world.called(), ["stop", "restore"])
+            mark.unlink()
+            self.assertIn("ended restore ok", tool.until("ended"))
+            self.assertEqual(world.called(), ["stop", "restore", "start"])
+
+    def test_a_node_that_holds_its_databases_is_not_started_again(self):
+        with World() as world:
+            (world.home / "data/state.db").mkdir(parents=True)
+            world.agent.chmod(0o700)
+            tool = world.commands(f"--process-home={world.home}")
+            with open(world.home / "data/state.db/LOCK", "w", encoding="ascii") as lock:
+                fcntl.flock(lock, fcntl.LOCK_EX)
+                self.assertIn("ended start ok the node is already running", tool.step("start"))
+            self.assertIn("ended start ok", tool.step("start"))
+            self.assertEqual(world.called(), ["start"])
+
+    def test_a_migration_can_outlast_the_timeout_for_health(self):
+        with World() as world:
+            health = world.script("health", f"test $(grep -c health '{world.calls}') -gt 3")
+            tool = world.commands(f"--command-health={health}", "--hooks-timeout=1s")
+            tool.say("migrates yes")
+            self.assertIn("ended start ok", tool.step("start"))
 
     def test_the_data_come_back(self):
         """Whatever the driver: the old version could not read what the new one has made of them. Another agent is asked to restore."""

@@ -241,6 +241,17 @@ class Inside(Case):
         self.ends(tool, "start")  # it runs already
         self.assertEqual(len(node.did), 4)
 
+    def test_a_maintenance_that_begins_after_the_container_has_started(self):
+        node, mark = Waiting(self.engine), Path(self.folder, "maintenance")
+        tool = self.tool()
+        self.ends(tool, "stop")
+        self.engine.rules.insert(0, (f"/{INSPECTED['Id']}/start", node.answer(lambda: mark.touch() or node.start())))
+        tool.ask("step start", "progress it is not started: it is stopped for maintenance")
+        self.assertEqual(node.did, ["end", "stop", "start"])
+        mark.unlink()
+        self.assertIn("ended start ok", tool.until("ended"))
+        self.assertEqual(node.did[3:], ["7 /scaller start"])
+
     def test_it_is_seen_while_it_is_looked_at(self):
         """The Engine does not answer the next look, and nobody concludes from that that the node is gone."""
         Waiting(self.engine)

@@ -135,6 +135,25 @@ class Turns(Case):
         self.assertEqual(Path(out).read_text(encoding="ascii"), "reinit v2\nrestore v2\n")
         self.assertEqual(self.bus.called(), ["StopUnit", "StartUnit", "StopUnit", "ResetFailedUnit", "StartUnit"])
 
+    def test_the_start_after_a_restore_waits_for_the_gate(self):
+        mark = Path(self.folder, "maintenance")
+        tool = self.tool(self.script("echo once >>%s\n" % mark))
+        tool.ask("step restore", "progress it is not started: it is stopped for maintenance")
+        self.assertNotIn("StartUnit", self.bus.called())
+        mark.unlink()
+        self.assertIn("ended restore ok", tool.until("ended"))
+        self.assertFalse(mark.exists(), "the command has run again")
+
+    def test_a_unit_that_is_stopped_for_maintenance_while_it_settles_stays_down(self):
+        tool = self.tool(environment={**AT_ONCE, "RUNTIME_TOOL_STAY": "600000"})
+        tool.until("changed up")
+        tool.say("step start")
+        tool.ask("state", "state")
+        Path(self.folder, "maintenance").touch()
+        self.bus.tell("state inactive dead success")
+        tool.until("progress it is not started: it is stopped for maintenance")
+        self.assertNotIn("StartUnit", self.bus.called())
+
     def test_given_up_after_a_good_start(self):
         """The new version exits again and again, and has used up its starts; another agent is asked to restore. What only tidies up may fail."""
         out = os.path.join(self.folder, "out")

@@ -1,0 +1,88 @@
+"""Tests what the agent checks before it starts the node, on a Cosmos devnet and without chain.others."""
+import json
+import unittest
+
+from tests.runbook.world import World
+from tests.support.net import need_stagger
+
+STATE, KEY, GENESIS = "data/priv_validator_state.json", "config/priv_validator_key.json", "config/genesis.json"
+AT_ONCE = {"chain.others": None, "runtime.signs_on": "yes"}
+
+
+def setUpModule():
+    need_stagger()
+
+
+def format_state(height):
+    return json.dumps({"height": str(height), "round": 0, "step": 3 if height else 0})
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.world = self.enterContext(World("cosmos"))
+        self.net = self.world.devnet()
+
+
+class DoubleSignCheck(Case):
+    def test_the_delay_ends_although_no_block_is_seen(self):
+        agent = self.world.ready(0, {**self.world.in_its_hands(), **AT_ONCE})
+        (self.net.home_of(0) / "config/config.toml").write_text("[consensus]\ndouble_sign_check_height = 3\n")
+        before = self.net.pid(0)
+        self.assertEqual(agent.command("reboot")[0], 0)
+        agent.asked(lambda: self.net.pid(0) not in (0, before), "the node runs again")
+        self.assertEqual(agent.log().count("info: the node starts 3 blocks from now"), 1, agent.log())
+
+
+class SigningState(Case):
+    """The driver's commands work in a home that the devnet's node does not use. `start` notes the signing state that it finds, and
+    `reinit` and `restore` copy the files of a folder with their name into that home."""
+
+    def setUp(self):
+        super().setUp()
+        self.home = self.net.home / "host"
+        self.put({STATE: format_state(50), KEY: '{"address": "AA"}', GENESIS: '{"genesis_time": "1", "chain_id": "one"}', "starts": ""})
+        self.world.tool("start", f"cd {self.home} && {{ cat {STATE}; echo; }} >>starts")
+        self.world.tool("unpack", f"cd {self.home} && cp -r $STAGGER_TURN_STEP/. .")
+        self.agent = self.world.ready(0, {**AT_ONCE, "runtime.driver": "command", "process.home": self.home, "process.backups": "0",
+                                          "command.stop": "true", "command.start": self.world.tools / "start",
+                                          "command.reinit": self.world.tools / "unpack", "command.restore": self.world.tools / "unpack"})
+        self.await_copy(50)
+
+    def put(self, files, folder=""):
+        for name, text in files.items():
+            (self.home / folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.home / folder / name).write_text(text)
+
+    def await_copy(self, height):
+        file = self.agent.dir / "signing-state.json"
+        self.agent.asked(lambda: file.exists() and f'"{height}"' in file.read_text(), f"the agent has a copy of height {height}")
+
+    def list_started_heights(self):
+        text = (self.home / "starts").read_text().replace("\n", "")
+        return [int(json.loads(part + "}")["height"]) for part in text.split("}")[:-1]]
+
+    def restart_with(self, files, *options):
+        self.put(files, "reinit")
+        status, said = self.agent.command("reboot", "--wait", *options)
+        self.assertEqual(status, 0, said)
+
+    def test_a_restore_command_brings_an_old_one(self):
+        self.put({STATE: format_state(7)}, "restore")
+        self.restart_with({"binary": "v2"}, "--to", "v2")
+        self.assertEqual(self.agent.command("cancel", "--restore")[0], 0)
+        self.agent.asked(lambda: len(self.list_started_heights()) == 2, "the previous version starts")
+        self.assertEqual(self.list_started_heights(), [50, 50])
+
+    def test_a_snapshot_after_a_new_genesis_that_has_kept_the_heights(self):
+        self.restart_with({GENESIS: '{"genesis_time": "2", "chain_id": "two"}'})
+        self.put({STATE: format_state(60)})
+        self.await_copy(60)
+        self.restart_with({STATE: format_state(0)})
+        self.assertEqual(self.list_started_heights(), [50, 60])
+
+    def test_the_key_returns_after_a_throwaway_key(self):
+        self.restart_with({KEY: '{"address": "BB"}', STATE: format_state(0)})
+        self.put({KEY: '{"address": "AA"}'}, "reinit")
+        self.agent.command("reboot")
+        self.agent.says("its signing state is lower than it was")
+        self.assertEqual(self.list_started_heights(), [0])
