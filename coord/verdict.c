@@ -97,11 +97,26 @@ static void note_sync(struct verdict_evidence *evidence, const struct verdict_si
 
 /* --- judging --- */
 
-/* Returns whether signatures / blocks is at least `part` of the share before. */
-static bool reaches_share(const struct verdict_account *account, uint64_t signatures,
-                          uint64_t blocks, uint32_t part)
+/* Returns whether signatures / blocks is at least `part` of `share`. */
+static bool reaches_share(uint32_t share, uint64_t signatures, uint64_t blocks, uint32_t part)
 {
-    return signatures * VERDICT_ALL * VERDICT_ALL >= blocks * account->share_before * part;
+    return signatures * VERDICT_ALL * VERDICT_ALL >= blocks * share * part;
+}
+
+static uint64_t count_steady_blocks(const struct verdict_evidence *evidence)
+{
+    return evidence->signatures + evidence->misses - evidence->longest_run;
+}
+
+/* Returns whether the validator has signed a far smaller share of the blocks than before. The
+ * longest outage is left out on both sides, since the host or its network might have caused it. */
+static bool is_share_far_lower(const struct verdict_account *account,
+                               const struct verdict_evidence *evidence)
+{
+    uint32_t share = account->steady_share > account->share_before ? account->steady_share
+                                                                   : account->share_before;
+    return !reaches_share(share, evidence->signatures, count_steady_blocks(evidence),
+                          FAILING_SHARE);
 }
 
 /* Returns how long a version that is in sync can fail to sign before that counts against it. */
@@ -119,15 +134,14 @@ static bool signs_nothing(const struct verdict_evidence *evidence,
            (sight->has_wrong_key || sight->height >= evidence->mute_height + MUTE_BLOCKS);
 }
 
-/* Returns whether the validator signs a far smaller share of the blocks than before. The longest
- * outage is left out, since the host or its network might have caused it. */
+/* Returns whether the share is far lower than before, after enough time and blocks to tell. */
 static bool signs_too_little(const struct verdict_account *account,
                              const struct verdict_evidence *evidence,
                              const struct verdict_sight *sight)
 {
-    uint64_t blocks = evidence->signatures + evidence->misses - evidence->longest_run;
-    return blocks >= FAILING_BLOCKS && has_lasted(evidence->counting, sight, patience_ms(sight)) &&
-           !reaches_share(account, evidence->signatures, blocks, FAILING_SHARE);
+    return count_steady_blocks(evidence) >= FAILING_BLOCKS &&
+           has_lasted(evidence->counting, sight, patience_ms(sight)) &&
+           is_share_far_lower(account, evidence);
 }
 
 /* Returns the first reason in the table of verdict.h for which the version fails, or
@@ -162,9 +176,11 @@ static bool has_signed_enough(const struct verdict_account *account,
         return true;
     if (!evidence->has_signed_last || (evidence->signatures == 0 && !sight->others_sign))
         return false;
-    return sight->chain == VERDICT_CHAIN_IDLES ||
-           reaches_share(account, evidence->signatures, evidence->signatures + evidence->misses,
-                         PASSING_SHARE);
+    if (sight->chain == VERDICT_CHAIN_IDLES)
+        return true;
+    return !is_share_far_lower(account, evidence) &&
+           reaches_share(account->share_before, evidence->signatures,
+                         evidence->signatures + evidence->misses, PASSING_SHARE);
 }
 
 enum verdict verdict_judge(const struct verdict_account *account, struct verdict_evidence *evidence,
@@ -175,7 +191,7 @@ enum verdict verdict_judge(const struct verdict_account *account, struct verdict
     enum verdict failure = find_failure(account, evidence, sight);
     if (failure != VERDICT_OPEN)
         return failure;
-    if (evidence->in_sync.ms != sight->now.ms ||
+    if (evidence->in_sync.ms != sight->now.ms || sight->has_logged_failure ||
         !has_lasted(evidence->period, sight, VERDICT_PERIOD_MS) ||
         !has_lasted(evidence->counting, sight, VERDICT_PERIOD_MS))
         return VERDICT_OPEN;

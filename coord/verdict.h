@@ -3,7 +3,7 @@
  *
  * It passes when, for VERDICT_PERIOD_MS, the chain has made blocks, the node has stayed in sync, and the validator has signed about as
  * large a share as before. On an idle chain one signature is enough. Out of the set, and if other nodes sign for the validator, being in
- * sync is.
+ * sync is. It does not pass while its log shows a failure.
  *
  *     it fails when                                       unless
  *     its app hash differs from the chain's               the chain has halted
@@ -50,6 +50,7 @@ struct verdict_account {
     uint64_t budget;
     uint64_t missed;
     uint32_t share_before; /* of the blocks, that the validator signed */
+    uint32_t steady_share; /* the same without its longest outage; it counts only if it is larger */
 };
 
 enum verdict_chain {
@@ -70,6 +71,7 @@ struct verdict_sight {
     uint64_t height;
     bool works; /* its processes compute or write */
     bool has_wrong_hash, has_wrong_key;
+    bool has_logged_failure; /* and has taken no block since */
     /* the validator */
     bool is_in_set, others_sign;
     bool has_backup;

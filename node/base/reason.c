@@ -51,6 +51,13 @@ void reason_follow(char *reason, size_t room, const char *coloured)
         (void)text_shown(line, reason, room);
 }
 
+/* Returns whether CometBFT only refuses to vote for a proposal in this line. The proposer can be the
+ * one that is wrong. If this node is, it panics once the others have voted for the block. */
+static bool is_rejected_proposal(const char *line)
+{
+    return strstr(line, "prevoting nil") || strstr(line, "ProposalBlock is invalid");
+}
+
 void failure_update_from_line(struct failure_line *found, const char *coloured)
 {
     static const struct {
@@ -65,7 +72,8 @@ void failure_update_from_line(struct failure_line *found, const char *coloured)
                  {" NEEDED at ", FAILURE_NEEDS_UPGRADE},
                  {"CONSENSUS FAILURE", FAILURE_CONSENSUS}};
     char line[LINE_MAX_BYTES];
-    (void)strip_colours(coloured, line);
+    if (is_rejected_proposal(strip_colours(coloured, line)))
+        return;
     for (size_t i = 0; i < sizeof signs / sizeof *signs && signs[i].kind > found->kind; i++) {
         const char *at = strstr(line, signs[i].words);
         if (!at)

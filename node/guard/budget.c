@@ -21,6 +21,7 @@ static int64_t count_tolerated_misses(const struct agent *agent)
 struct signatures {
     uint32_t latest_misses; /* in a row, up to the latest block */
     uint32_t blocks, signs; /* before those */
+    uint32_t longest_run;   /* of misses among `blocks` */
 };
 
 /* Counts the blocks that the validator has missed in a row up to the latest one and, separately,
@@ -28,6 +29,7 @@ struct signatures {
 static struct signatures count_signatures(const struct agent *agent)
 {
     struct signatures count = {0};
+    uint32_t run = 0;
     const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
     struct height at = view ? view_head(view) : HEIGHT_NONE;
     for (uint32_t i = 0; view && i + 2 < VIEW_BLOCKS_KEPT && view_pulse(view, at); i++, at.n--) {
@@ -36,6 +38,9 @@ static struct signatures count_signatures(const struct agent *agent)
         count.latest_misses += is_latest_run && sign == '0';
         count.blocks += !is_latest_run && sign != '.';
         count.signs += sign == '1';
+        run = sign == '1' ? 0 : run + (!is_latest_run && sign == '0');
+        if (run > count.longest_run)
+            count.longest_run = run;
     }
     return count;
 }
@@ -81,14 +86,33 @@ void guard_note_health(struct agent *agent)
     agent->guard.trial.record.health = classify_node_health(agent, count_signatures(agent));
 }
 
+static uint32_t compute_share(uint32_t signs, uint32_t blocks)
+{
+    return blocks > 0 ? signs * VERDICT_ALL / blocks : VERDICT_ALL;
+}
+
+/* Returns the account of a change that begins now. While the view has blocks of a version that was
+ * given up, the shares from before that version stand, or it would lower the bar for the next. */
+static struct verdict_account open_account(const struct agent *agent, struct signatures count)
+{
+    const struct trial_record *record = &agent->guard.trial.record;
+    struct verdict_account account = {
+        .budget = compute_miss_budget(agent),
+        .share_before = compute_share(count.signs, count.blocks),
+        .steady_share = compute_share(count.signs, count.blocks - count.longest_run)};
+    if (agent_is_ready(agent) && view_pulse(agent_view(agent), record->given_up_at)) {
+        account.share_before = record->account.share_before;
+        account.steady_share = record->account.steady_share;
+    }
+    return account;
+}
+
 void guard_begin_budget(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
     const struct signatures count = count_signatures(agent);
     record->health = classify_node_health(agent, count);
-    record->account = (struct verdict_account){
-        .budget = compute_miss_budget(agent),
-        .share_before = count.blocks > 0 ? count.signs * VERDICT_ALL / count.blocks : VERDICT_ALL};
+    record->account = open_account(agent, count);
     record->jailed_until.ms = agent_facts(agent)->patience.own.jailed_until_ms;
     record->counted = agent_is_ready(agent) ? view_head(agent_view(agent)) : HEIGHT_NONE;
     record->counted_at = agent_now();
@@ -97,7 +121,7 @@ void guard_begin_budget(struct agent *agent)
             ? (struct instant){0}
             : agent_now();
     record->rests_since.ms = 0;
-    record->has_signed_last = false;
+    record->has_signed_last = record->has_started = false;
 }
 
 void guard_reinstate_budget(struct agent *agent)

@@ -11,6 +11,7 @@
 
 #define NAME "failure.json"
 #define READ_MS 5000
+#define IDLE_MS 10000
 #define CRASHING_EXITS 2
 
 /* Keeps and saves `found` as the cause of the node's failure, if its kind outranks that of the
@@ -178,13 +179,21 @@ static bool record_new_exits(struct agent *agent)
     return has_exited;
 }
 
+/* Returns whether a version on trial takes no block on a chain that can idle. Only its log tells
+ * then whether it waits or has failed. The usual gap between blocks can be longer than the trial. */
+static bool is_idle_on_trial(const struct agent *agent)
+{
+    return guard_is_on_trial(agent) && agent_may_idle(agent) &&
+           zclock_mono() - agent->guard.progress.height_ms >= IDLE_MS;
+}
+
 void guard_find_failure_cause(struct agent *agent)
 {
     struct guard_cause *cause = &agent->guard.cause;
     const struct guard_progress *progress = &agent->guard.progress;
     clear_cause_if_height_rose(agent);
     bool has_exited = record_new_exits(agent);
-    bool works = progress->answers &&
+    bool works = progress->answers && !is_idle_on_trial(agent) &&
                  (!guard_is_node_stalled(agent) || guard_judge_chain(agent) == VERDICT_CHAIN_IDLES);
     if (agent_is_in_maintenance(agent))
         guard_forget_failure_cause(agent); /* its operator is changing the node */

@@ -58,7 +58,7 @@ uint64_t guard_count_unseen_blocks(const struct agent *agent, struct instant sin
  * present end. */
 void guard_load_failure_cause(struct agent *agent);
 /* Counts the node's exits. If it exits or is stuck, searches its log and compares its app hash to
- * find out why. */
+ * find out why. During a trial it searches the log on an idle chain too. */
 void guard_find_failure_cause(struct agent *agent);
 /* Discards the known cause of the node's failure, and skips what its log holds so far. */
 void guard_forget_failure_cause(struct agent *agent);
@@ -142,7 +142,7 @@ void guard_note_health(struct agent *agent);
 void guard_begin_budget(struct agent *agent);
 
 /* Sets a limit of missed blocks again, and restarts their count, if the present trial has none.
- * Call it when a further version follows one for which the operator had waived the limit. */
+ * Call it when a further request follows one for which the operator had waived the limit. */
 void guard_reinstate_budget(struct agent *agent);
 
 /* Returns whether the validator signs with the version on trial, which has replaced one that was

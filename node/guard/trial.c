@@ -176,12 +176,14 @@ static void begin_change(struct agent *agent)
         if (!runtime_has_backup(agent->runtime)) /* as after a plain restart: one is made now */
             guard_note_health(agent);
         guard_reinstate_budget(agent);
+    } else if (record->stage == TRIAL_BEGUN && !record->is_waived &&
+               agent->core.memory.attempts == 0) {
+        guard_reinstate_budget(agent); /* the request can have replaced one that waived it */
     }
     if (record->is_waived)
         record->account.budget = VERDICT_NO_BUDGET;
     if (halt_height > 0 && halt_height >= agent->guard.progress.height && record->last_height == 0)
         record->last_height = halt_height;
-    record->is_waived = false;
     guard_save_trial(agent);
 }
 
@@ -194,7 +196,10 @@ static void begin_rollback(struct agent *agent)
     if (record->stage == TRIAL_INSTALLED &&
         !runtime_is_installed(agent->runtime, runtime_previous(agent->runtime)))
         snprintf(record->version, sizeof record->version, "%s", runtime_installed(agent->runtime));
-    update_failed_versions(record, record->stage == TRIAL_INSTALLED && has_other_version(agent));
+    bool has_failed = record->stage == TRIAL_INSTALLED && has_other_version(agent);
+    if (has_failed)
+        record->given_up_at = record->counted;
+    update_failed_versions(record, has_failed);
     set_trial_stage(agent, TRIAL_RETURNING);
 }
 
@@ -232,6 +237,28 @@ static enum coord_step_kind begin_install(struct agent *agent)
     return STEP_REINIT;
 }
 
+/* Returns whether a rollback must be left out, since it could lead back over an upgrade's height.
+ * Short of a switch there, one that has begun or that the operator has asked for is carried out, and
+ * so is one that only undoes a failed installation, in favour of a version that the agent can name. */
+static bool is_rollback_barred(const struct agent *agent)
+{
+    const struct trial_record *record = &agent->guard.trial.record;
+    bool is_automatic = agent->core.memory.failed && !record->wants_return;
+    bool may_cross = record->has_started || !*runtime_previous(agent->runtime);
+    return record->has_switched || (guard_is_on_trial(agent) && is_automatic && may_cross &&
+                                    (record->was_upgrade_due || has_reached_upgrade(agent)));
+}
+
+/* Records that the node is started with the version on trial. */
+static void note_start(struct agent *agent)
+{
+    struct trial_record *record = &agent->guard.trial.record;
+    if (record->has_started || !guard_is_on_trial(agent))
+        return;
+    record->has_started = true;
+    guard_save_trial(agent);
+}
+
 enum coord_step_kind guard_begin_step(struct agent *agent, enum coord_step_kind step)
 {
     enum coord_step_kind actual = step;
@@ -239,12 +266,14 @@ enum coord_step_kind guard_begin_step(struct agent *agent, enum coord_step_kind 
         begin_change(agent);
     else if (step == STEP_REINIT)
         actual = begin_install(agent);
-    else if (step == STEP_RESTORE && agent->guard.trial.record.has_switched)
+    else if (step == STEP_RESTORE && is_rollback_barred(agent))
         actual = STEP_START;
     else if (step == STEP_RESTORE)
         begin_rollback(agent);
     else if (step == STEP_START && agent->guard.trial.record.stage == TRIAL_RETURNING)
         actual = STEP_RESTORE;
+    else if (step == STEP_START)
+        note_start(agent);
     if (actual == STEP_REINIT || actual == STEP_RESTORE)
         guard_forget_failure_cause(agent);
     agent->node.facts.at_height = has_reached_upgrade(agent);
@@ -278,14 +307,41 @@ void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok)
 
 /* --- each second --- */
 
+/* Returns whether record.last_height, which the node has passed, was that of an upgrade, whoever has
+ * installed it. A plan can also have been cancelled or skipped, and a halt-height removed in time. */
+static bool has_passed_upgrade(const struct agent *agent)
+{
+    const struct trial_record *record = &agent->guard.trial.record;
+    const char *home = place_home(agent->settings);
+    bool was_due = record->was_upgrade_due ||
+                   (home && upgrade_info_read_plan(home).height == record->last_height);
+    return was_due && !halt_settings_skip_height(agent->settings, record->last_height);
+}
+
+/* Sets record.last_height, and notes whether its upgrade has become due. `planned` is the height of
+ * the plan that stands now. */
+static void set_upgrade_height(struct agent *agent, uint64_t height, uint64_t planned)
+{
+    struct guard_trial *trial = &agent->guard.trial;
+    struct trial_record *record = &trial->record;
+    bool is_same = height == record->last_height;
+    record->last_height = height;
+    bool is_due = has_reached_upgrade(agent) &&
+                  (agent->node.halted || planned == height || (is_same && record->was_upgrade_due));
+    trial->is_unsaved |= !is_same || is_due != record->was_upgrade_due;
+    record->was_upgrade_due = is_due;
+}
+
 /* Updates record.last_height, the height of the next upgrade, from which no rollback is possible.
  * It comes from a plan, voted or agreed, or the node's halt-height, and stays until the node is beyond it
- * with nothing on trial. */
+ * with nothing on trial. From then on record.has_switched bars the way back. */
 static void track_upgrade_height(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
     const struct chain_facts *facts = agent_facts(agent);
     uint64_t own = agent->guard.progress.height, height = record->last_height;
+    if (own == 0 && record->was_upgrade_due)
+        return; /* the node has not answered since the agent's start */
     uint64_t planned =
         facts->next.present && facts->next.height > 0 ? (uint64_t)facts->next.height : 0;
     uint64_t agreed = agent->node.agreed.height;
@@ -294,16 +350,17 @@ static void track_upgrade_height(struct agent *agent)
     uint64_t unseen = find_unseen_upgrade(agent);
     if (unseen > 0)
         planned = unseen;
-    if (record->stage == TRIAL_NONE && own > height + 1)
+    if (record->stage == TRIAL_NONE && height > 0 && own > height + 1) {
+        record->has_switched |= has_passed_upgrade(agent);
         height = 0;
+    }
     if (agent->node.halted && (height == 0 || height > own + 1))
         height = own > 0 ? own : 1;
     else if (planned >= own && planned > 0 && !has_reached_upgrade(agent))
         height = planned;
     else if (height > 0 && facts->plan_at.known && !has_reached_upgrade(agent) && planned == 0)
         height = halt_settings_read_height(agent->settings);
-    agent->guard.trial.is_unsaved |= height != record->last_height;
-    record->last_height = height;
+    set_upgrade_height(agent, height, planned);
 }
 
 /* Updates the trial's stage while no step runs. It ends if the version has passed, if nothing was
@@ -375,6 +432,7 @@ static struct verdict_sight gather_verdict_facts(struct agent *agent, const stru
                  node_progress_is_active(&trial->works, runtime_pid(agent->runtime),
                                          place_home(agent->settings)),
         .has_wrong_hash = agent->guard.cause.line.kind == FAILURE_WRONG_HASH,
+        .has_logged_failure = agent->guard.cause.line.kind != FAILURE_NONE,
         .has_wrong_key = answers && !node->key_matches && !node->catching_up,
         .is_in_set = !is_follower && !is_paused && (!agent_is_ready(agent) || agent_in_set(agent)),
         .others_sign = settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON),

@@ -25,7 +25,8 @@ static void parse_trial_record(const json_t *kept, struct trial_record *record)
         .account = {.budget = json_is_integer(budget) ? (uint64_t)json_integer_value(budget)
                                                       : VERDICT_NO_BUDGET,
                     .missed = (uint64_t)in_number(kept, "missed"),
-                    .share_before = (uint32_t)in_number(kept, "share_before")},
+                    .share_before = (uint32_t)in_number(kept, "share_before"),
+                    .steady_share = (uint32_t)in_number(kept, "steady_share")},
         .jailed_until = {in_number(kept, "jailed_until_ms")},
         .has_signed_last = in_bool(kept, "signed_last"),
         .counted = height_at((uint64_t)in_number(kept, "counted")),
@@ -34,9 +35,12 @@ static void parse_trial_record(const json_t *kept, struct trial_record *record)
         .rests_since = {in_number(kept, "maintenance_ms")},
         .health =
             health > 0 && health <= BACKUP_STUCK ? (enum backup_health)health : BACKUP_UNKNOWN,
+        .given_up_at = height_at((uint64_t)in_number(kept, "given_up_at")),
+        .has_started = in_bool(kept, "started"),
         .is_waived = in_bool(kept, "waived"),
         .wants_return = in_bool(kept, "wants_return"),
         .last_height = (uint64_t)in_number(kept, "upgrade_height"),
+        .was_upgrade_due = in_bool(kept, "upgrade_due"),
         .has_switched = in_bool(kept, "switched")};
     for (enum trial_stage stage = TRIAL_NONE; stage <= TRIAL_RETURNING; stage++)
         if (strcmp(in_text(kept, "stage"), stages[stage]) == 0)
@@ -55,7 +59,8 @@ static json_t *build_trial_json(const struct trial_record *record)
     for (size_t i = 0; i < GUARD_FAILED_MAX && *record->failed[i]; i++)
         json_array_append_new(failed, json_text(record->failed[i]));
     return json_pack(
-        "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, s:o, s:I, s:b}",
+        "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, s:o, s:I, s:b,"
+        " s:i, s:o, s:b, s:b}",
         "version", 1, "stage", stages[record->stage], "target", json_text(record->version),
         "budget", account->budget == VERDICT_NO_BUDGET ? NULL : json_number(account->budget),
         "missed", json_number(account->missed), "share_before", (int)account->share_before,
@@ -64,7 +69,10 @@ static json_t *build_trial_json(const struct trial_record *record)
         (json_int_t)record->counts_from.ms, "maintenance_ms", (json_int_t)record->rests_since.ms,
         "health", (int)record->health, "waived", record->is_waived, "wants_return",
         record->wants_return, "upgrade_height", json_number(record->last_height), "failed", failed,
-        "jailed_until_ms", (json_int_t)record->jailed_until.ms, "switched", record->has_switched);
+        "jailed_until_ms", (json_int_t)record->jailed_until.ms, "switched", record->has_switched,
+        "steady_share", (int)account->steady_share, "given_up_at",
+        json_number(record->given_up_at.n), "started", record->has_started, "upgrade_due",
+        record->was_upgrade_due);
 }
 
 /* Passes the trial's stage and the node's earlier health to the runtime, which keeps the previous

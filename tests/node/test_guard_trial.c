@@ -1,0 +1,349 @@
+/* What counts for and against a version on trial, and when the previous one must not return. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "node/base/file.h"
+#include "node/guard/guard.h"
+#include "node/runtime/internal.h"
+#include "tests/node/desk_world.h"
+
+#define UPGRADE 1000
+#define WRONG_HASH "wrong Block.Header.AppHash.  Expected 0A, got 0B"
+
+static struct agent *agent;
+static struct chain_facts *facts;
+static struct trial_record *record;
+static struct runtime_driver driver;
+static struct runtime runtime;
+
+/* The endpoint is never asked, and no step is carried out. The driver sees no versions. */
+static int begin_test(void **state)
+{
+    const char *const urls[] = {"http://127.0.0.1:26657"};
+    struct fault fault;
+    desk_begin_open(state);
+    agent = desk_agent;
+    agent->rpc =
+        rpc_create(agent->loop, &(struct rpc_config){.urls = urls, .url_count = 1}, &fault);
+    agent->chain = chain_create(&(struct chain_config){.loop = agent->loop,
+                                                       .rpc = agent->rpc,
+                                                       .driver = settings_chain(agent->settings),
+                                                       .compare_off = true},
+                                &fault);
+    assert_non_null(agent->chain);
+    facts = (struct chain_facts *)chain_facts(agent->chain);
+    facts->patience = (struct chain_patience){.known = true, .limit = {.window = 240, .must = 120}};
+    facts->plan_at.known = true;
+    desk_blocks(VIEW_BLOCKS_KEPT);
+    facts->self_at.read_ms = zclock_mono();
+    record = &agent->guard.trial.record;
+    driver = (struct runtime_driver){.starts = true, .runs_commands = true};
+    runtime = (struct runtime){.driver = &driver, .target = "v2"};
+    agent->runtime = &runtime;
+    return 0;
+}
+
+static int end_test(void **state)
+{
+    (void)file_remove(agent_dir(agent), "trial.json");
+    (void)guard_free_reserve(agent);
+    agent->runtime = NULL;
+    chain_destroy(&agent->chain);
+    rpc_destroy(&agent->rpc);
+    return desk_end(state);
+}
+
+static void begin_stop(void)
+{
+    agent->core.memory.errand = ERRAND_REBOOT;
+    assert_int_equal(guard_begin_step(agent, STEP_STOP), STEP_STOP);
+}
+
+static void begin_install(void)
+{
+    begin_stop();
+    assert_int_equal(guard_begin_step(agent, STEP_REINIT), STEP_REINIT);
+}
+
+static void reload_record(void)
+{
+    guard_save_trial(agent);
+    guard_load_trial(agent);
+}
+
+/* --- the node's log --- */
+
+static enum failure_kind classify_line(const char *line)
+{
+    struct failure_line found = {.kind = FAILURE_NONE};
+    failure_update_from_line(&found, line);
+    return found.kind;
+}
+
+static void a_rejected_proposal_is_no_failure(void **state)
+{
+    (void)state;
+    static const char *const rejections[] = {
+        "ERR prevote step: ProposalBlock is invalid err=\"" WRONG_HASH "\"",
+        "ERR prevote step: consensus deems this block invalid; prevoting nil err=\"" WRONG_HASH
+        "\""};
+    static const char *const failures[] = {
+        "ERR CONSENSUS FAILURE!!! err=\"+2/3 committed an invalid block: " WRONG_HASH "\"",
+        "ERR CONSENSUS FAILURE!!! err=\"precommit step; +2/3 prevoted for an invalid block: " WRONG_HASH
+        "\"",
+        "ERR Error in validation err=\"" WRONG_HASH "\" module=blocksync",
+        "panic: state.AppHash does not match AppHash after replay. Got"};
+    for (size_t i = 0; i < sizeof rejections / sizeof *rejections; i++)
+        assert_int_equal(classify_line(rejections[i]), FAILURE_NONE);
+    for (size_t i = 0; i < sizeof failures / sizeof *failures; i++)
+        assert_int_equal(classify_line(failures[i]), FAILURE_WRONG_HASH);
+}
+
+static void the_log_is_read_on_an_idle_chain_during_a_trial(void **state)
+{
+    (void)state;
+    static const char line[] = "CONSENSUS FAILURE!!! " WRONG_HASH "\n";
+    char path[PATH_MAX];
+    struct fault fault;
+    snprintf(path, sizeof path, "%s/node.log", agent_dir(agent));
+    assert_true(
+        settings_read_flag((struct settings *)agent->settings, SETTING_PROCESS_LOG, path, &fault));
+    guard_load_failure_cause(agent);
+    assert_true(file_save(agent_dir(agent), "node.log", line, strlen(line), NULL));
+    agent->guard.progress = (struct guard_progress){
+        .answers = true, .height_ms = zclock_mono() - MINUTE_MS, .idle_ms = MINUTE_MS};
+    assert_int_equal(guard_judge_chain(agent), VERDICT_CHAIN_IDLES);
+    guard_find_failure_cause(agent);
+    assert_int_equal(agent->guard.cause.line.kind, FAILURE_NONE);
+
+    record->stage = TRIAL_INSTALLED;
+    guard_find_failure_cause(agent);
+    assert_int_equal(agent->guard.cause.line.kind, FAILURE_WRONG_HASH);
+    guard_forget_failure_cause(agent);
+    assert_true(file_remove(agent_dir(agent), "node.log"));
+}
+
+/* --- the share of signatures --- */
+
+/* The validator signs the first `signs` blocks of each `period`. */
+struct rhythm {
+    uint32_t signs, period;
+};
+
+static const struct rhythm a_third = {1, 3}, all = {1, 1};
+
+static void make_blocks(struct rhythm rhythm, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        desk_world.silent[US] = i % rhythm.period >= rhythm.signs;
+        desk_blocks(1);
+        if (record->stage != TRIAL_NONE)
+            record->counted = view_head(desk_world.view);
+    }
+}
+
+/* Returns the verdict after at most 100 blocks, with the record's shares and without a budget. */
+static enum verdict judge_rhythm(struct rhythm rhythm, int64_t block_ms, bool has_logged_failure)
+{
+    struct verdict_account account = record->account;
+    struct verdict_evidence evidence = {.run = 0};
+    struct verdict_sight sight = {.now = {1},
+                                  .limit_ms = 10 * MINUTE_MS,
+                                  .chain = VERDICT_CHAIN_MOVES,
+                                  .answers = true,
+                                  .is_in_sync = true,
+                                  .has_logged_failure = has_logged_failure,
+                                  .is_in_set = true};
+    enum verdict verdict = VERDICT_OPEN;
+    account.budget = VERDICT_NO_BUDGET;
+    for (; verdict == VERDICT_OPEN && sight.height < 100; sight.height++) {
+        verdict_count_block(&account, &evidence, sight.height % rhythm.period < rhythm.signs);
+        verdict = verdict_judge(&account, &evidence, &sight);
+        sight.now.ms += block_ms;
+    }
+    return verdict;
+}
+
+static void a_logged_failure_withholds_the_pass(void **state)
+{
+    (void)state;
+    begin_install();
+    assert_int_equal(judge_rhythm(all, 6000, false), VERDICT_PASSED);
+    assert_int_equal(judge_rhythm(all, 6000, true), VERDICT_OPEN);
+}
+
+static void a_version_that_was_given_up_does_not_lower_the_bar(void **state)
+{
+    (void)state;
+    begin_install();
+    make_blocks(a_third, 45);
+    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_RESTORE);
+    guard_end_step(agent, STEP_RESTORE, true);
+    make_blocks(all, 3);
+    reload_record();
+    begin_install();
+    assert_int_equal(judge_rhythm(a_third, 6000, false), VERDICT_SIGNS_TOO_LITTLE);
+
+    guard_drop_trial(agent);
+    make_blocks(a_third, VIEW_BLOCKS_KEPT);
+    begin_install();
+    assert_int_equal(judge_rhythm(a_third, 6000, false), VERDICT_PASSED);
+}
+
+static void an_outage_does_not_lower_the_bar(void **state)
+{
+    (void)state;
+    make_blocks((struct rhythm){0, 1}, 30);
+    make_blocks(all, 5);
+    begin_install();
+    reload_record();
+    assert_int_equal(judge_rhythm(a_third, 6000, false), VERDICT_SIGNS_TOO_LITTLE);
+    assert_int_not_equal(judge_rhythm(a_third, 14000, false), VERDICT_PASSED);
+}
+
+static void a_validator_with_regular_outages_keeps_a_good_version(void **state)
+{
+    (void)state;
+    const struct rhythm usual = {31, 40};
+    make_blocks(usual, 60);
+    begin_install();
+    assert_int_equal(judge_rhythm(usual, 6000, false), VERDICT_PASSED);
+}
+
+/* --- an upgrade's height --- */
+
+static void poll_at_height(uint64_t height, uint64_t planned)
+{
+    facts->next.present = planned > 0;
+    facts->next.height = (int64_t)planned;
+    agent->guard.progress.height = height;
+    guard_poll_trial(agent);
+}
+
+/* Returns the step that is carried out when the core gives up a plain restart. */
+static enum coord_step_kind fail_plain_restart(void)
+{
+    *runtime.target = '\0';
+    begin_install();
+    agent->core.memory.failed = true;
+    return guard_begin_step(agent, STEP_RESTORE);
+}
+
+static void nothing_returns_over_an_upgrade_that_someone_else_installed(void **state)
+{
+    (void)state;
+    poll_at_height(UPGRADE - 10, UPGRADE);
+    poll_at_height(UPGRADE - 1, UPGRADE);
+    reload_record();
+    poll_at_height(0, 0);
+    poll_at_height(UPGRADE, 0);
+    poll_at_height(UPGRADE + 2, 0);
+    assert_int_equal(record->last_height, 0);
+    assert_int_equal(fail_plain_restart(), STEP_START);
+}
+
+static void a_cancelled_plan_bars_no_return(void **state)
+{
+    (void)state;
+    poll_at_height(UPGRADE - 10, UPGRADE);
+    poll_at_height(UPGRADE + 2, 0); /* the agent has not run meanwhile */
+    assert_int_equal(fail_plain_restart(), STEP_RESTORE);
+}
+
+/* Begins to install v3 after an upgrade's height, while v2 is on trial since before it. */
+static void install_over_spanning_trial(void)
+{
+    strcpy(runtime.previous, "v1");
+    begin_install();
+    assert_int_equal(guard_begin_step(agent, STEP_START), STEP_START);
+    poll_at_height(UPGRADE - 1, UPGRADE);
+    poll_at_height(UPGRADE + 5, 0);
+    strcpy(runtime.target, "v3");
+    begin_install();
+    reload_record();
+}
+
+static void a_failed_installation_leads_not_back_over_the_height(void **state)
+{
+    (void)state;
+    install_over_spanning_trial();
+    agent->core.memory.failed = true;
+    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_START);
+    assert_int_equal(record->stage, TRIAL_INSTALLED); /* the start is refused in TRIAL_RETURNING */
+    poll_at_height(0, 0);                             /* as after a restart of the agent */
+    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_START);
+}
+
+static void the_operator_can_return_over_the_height(void **state)
+{
+    (void)state;
+    install_over_spanning_trial();
+    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_RESTORE);
+    agent->core.memory.failed = true;
+    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_RESTORE); /* it has begun */
+}
+
+static void a_first_installation_at_the_height_is_undone(void **state)
+{
+    (void)state;
+    poll_at_height(UPGRADE - 1, UPGRADE);
+    strcpy(runtime.previous, "v1");
+    begin_install();
+    agent->core.memory.failed = true;
+    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_RESTORE);
+}
+
+/* --- a waived budget --- */
+
+static void a_waiver_lasts_as_long_as_its_request(void **state)
+{
+    (void)state;
+    record->is_waived = true;
+    begin_stop();
+    guard_poll_trial(agent); /* the stop has failed, and the turn is given back */
+    assert_int_equal(record->stage, TRIAL_NONE);
+    begin_stop();
+    assert_int_equal(record->account.budget, VERDICT_NO_BUDGET);
+
+    agent->core.memory.errand = ERRAND_NONE;
+    guard_poll_trial(agent);
+    begin_stop();
+    assert_int_equal(record->account.budget, 60);
+}
+
+static void a_request_that_replaces_a_waived_one_has_a_budget(void **state)
+{
+    (void)state;
+    record->is_waived = true;
+    begin_stop();
+    record->is_waived = false;
+    begin_stop();
+    assert_int_equal(record->account.budget, 60);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin_test, end_test)
+    const struct CMUnitTest tests[] = {
+        TEST(a_rejected_proposal_is_no_failure),
+        TEST(the_log_is_read_on_an_idle_chain_during_a_trial),
+        TEST(a_logged_failure_withholds_the_pass),
+        TEST(a_version_that_was_given_up_does_not_lower_the_bar),
+        TEST(an_outage_does_not_lower_the_bar),
+        TEST(a_validator_with_regular_outages_keeps_a_good_version),
+        TEST(nothing_returns_over_an_upgrade_that_someone_else_installed),
+        TEST(a_cancelled_plan_bars_no_return),
+        TEST(a_failed_installation_leads_not_back_over_the_height),
+        TEST(the_operator_can_return_over_the_height),
+        TEST(a_first_installation_at_the_height_is_undone),
+        TEST(a_waiver_lasts_as_long_as_its_request),
+        TEST(a_request_that_replaces_a_waived_one_has_a_budget),
+    };
+#undef TEST
+    return cmocka_run_group_tests_name("guard_trial", tests, NULL, NULL);
+}
