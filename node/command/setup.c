@@ -15,6 +15,8 @@
 #include "node/upgrade/versions.h"
 #include "proto/base/shown.h"
 
+#define FIRST_REGULAR_UID 1000
+
 /* --- choosing the node --- */
 
 /* Selects the node whose home is `setup->node_home`. It need not be running or have been
@@ -260,6 +262,34 @@ static void note_uncoordinated_restarts(struct setup *setup)
             setup->node->unit, stem);
 }
 
+/* Returns whether the agent's user can read what the node's unit logs. Only a user that is not a
+ * system user has a journal of its own. */
+static bool can_read_node_journal(const struct setup *setup)
+{
+    static const char *const groups[] = {"systemd-journal", "adm", "wheel"};
+    const struct host_user *user = &setup->user;
+    for (size_t i = 0; i < sizeof groups / sizeof *groups; i++)
+        if (host_is_in_group(&setup->host, user->name, groups[i]))
+            return true;
+    return strcmp(user->name, "root") == 0 ||
+           (setup->node && strcmp(user->name, setup->node->user) == 0 && !setup->user_is_missing &&
+            user->uid >= FIRST_REGULAR_UID);
+}
+
+/* Adds a note on how to let the agent read the node's journal, if it needs that. Setup does not do
+ * it, because the group can read the logs of all units. */
+static void note_unreadable_journal(struct setup *setup)
+{
+    char user[SHELL_TEXT_MAX];
+    if (runtime_driver(setup->after)->keeper == KEEPER_UNIT &&
+        !settings_text(setup->after, SETTING_PROCESS_LOG) && !can_read_node_journal(setup))
+        setup_add_line(setup->notes,
+                       "the agent cannot read the node's journal, so `stagger status` cannot quote "
+                       "why the node is stuck. To let it read the logs of all units, run `usermod "
+                       "-aG systemd-journal %s` and restart the agent",
+                       shell_quote_word(setup->user.name, user));
+}
+
 /* Checks that the agent could switch this node's version at a height. */
 static bool check_node_can_switch(const struct setup *setup, struct fault *fault)
 {
@@ -408,6 +438,7 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
     if (!build_new_config(setup, fault) || !setup_choose_user(setup, fault) ||
         !setup_ask_key(setup, fault))
         return false;
+    note_unreadable_journal(setup);
     setup_print_config(setup);
     if (write && !setup_ask_to_write(setup, &write, fault))
         return false;

@@ -232,6 +232,18 @@ bool host_find_group(const struct host *host, const char *name, gid_t *gid)
     return entry != NULL;
 }
 
+bool host_is_in_group(const struct host *host, const char *user, const char *group)
+{
+    char path[HOST_PATH_MAX];
+    host_resolve_path(host, "/etc/group", path);
+    FILE *STREAMED groups = fopen(path, "re");
+    for (const struct group *entry; groups && (entry = fgetgrent(groups));)
+        for (char **member = entry->gr_mem; strcmp(entry->gr_name, group) == 0 && *member; member++)
+            if (strcmp(*member, user) == 0)
+                return true;
+    return false;
+}
+
 /* --- nodes --- */
 
 void host_node_clear(struct host_node *node)

@@ -79,6 +79,8 @@ bool host_has_own_group(const struct host *host, const struct host_user *user);
 
 /* Looks up a group's id by its name. Returns false if there is none. */
 bool host_find_group(const struct host *host, const char *name, gid_t *gid);
+/* Returns whether /etc/group lists the user as a member of this group. */
+bool host_is_in_group(const struct host *host, const char *user, const char *group);
 
 struct host_node {
     enum runtime_keeper keeper; /* none of KEEPER_COMMANDS */

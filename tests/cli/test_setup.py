@@ -706,6 +706,20 @@ class Kept(OneUnit):
         self.setup_host("--runtime", "process", "--user", "root")
         self.assertEqual(self.users(), ["root"])
 
+    def test_a_journal_that_the_agent_cannot_read(self):
+        """Setup names the command that allows it, only where that is needed."""
+        def list_notes(*words):
+            return [note for note in self.setup_host("--dry-run", *words)["notes"] if "journal" in note]
+
+        self.assertIn("`usermod -aG systemd-journal stagger`", "".join(list_notes()))
+        self.assertEqual(list_notes("--user", "root"), [])
+        self.assertEqual(list_notes("--process-log", "/var/log/node.log"), [])
+        self.assertIn("systemd-journal kira`", "".join(list_notes("--user", "kira")))
+        self.unit("node.service", "[Service]\nUser=kira\nExecStart=/bin/sekaid start --home /srv/node\n")
+        self.assertEqual(list_notes("--user", "kira"), [])
+        self.put("etc/group", "systemd-journal:x:999:dcl,stagger\n")
+        self.assertEqual(list_notes(), [])
+
     def test_a_file_beside_it_counts(self):
         """A file in conf.d overrides the configuration, and setup points that out."""
         self.setup_host("--import", os.path.abspath("key"))
