@@ -314,6 +314,19 @@ static void test_cancel(void **state)
     assert_false(world->done);
 }
 
+static void test_ended_early_is_no_timeout(void **state)
+{
+    struct world *world = *state;
+    struct fault fault;
+    struct errand *errand = begin(world, NULL, (char *[]){self, "family", NULL}, &fault);
+    assert_non_null(errand);
+    turn(world, 2);
+    errand_end(errand);
+    turn(world, 0);
+    assert_false(world->ok);
+    assert_string_equal(world->text, "was cancelled");
+}
+
 /* Left alone it goes on; whoever comes next with the same mark waits for it. */
 static void test_leave(void **state)
 {
@@ -500,6 +513,7 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(test_environment, setup, teardown),
         cmocka_unit_test_setup_teardown(test_cannot_start, setup, teardown),
         cmocka_unit_test_setup_teardown(test_cancel, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_ended_early_is_no_timeout, setup, teardown),
         cmocka_unit_test_setup_teardown(test_leave, setup, teardown),
         cmocka_unit_test_setup_teardown(test_tied, setup, teardown),
         cmocka_unit_test_setup_teardown(test_wake, setup, teardown),

@@ -12,7 +12,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -258,6 +260,29 @@ static void test_commands_that_sign(void **state)
         signer_destroy(&signer);
         assert_null(signer);
     }
+    (void)state;
+}
+
+/* The agent's loop stands still while it waits for a signer, so the wait must feed systemd's
+ * watchdog. */
+static void test_waiting_feeds_the_watchdog(void **state)
+{
+    struct signer *signer = signer_of("good", NULL, LONG_MS);
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    char folder[] = "/tmp/stagger-signer-XXXXXX", heard[40] = "";
+    int systemd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    assert_non_null(mkdtemp(folder));
+    snprintf(address.sun_path, sizeof address.sun_path, "%s/notify", folder);
+    assert_int_equal(bind(systemd, (struct sockaddr *)&address, sizeof address), 0);
+    setenv("NOTIFY_SOCKET", address.sun_path, 1);
+    signature_expect(signer, DOCUMENT, sizeof DOCUMENT);
+    unsetenv("NOTIFY_SOCKET");
+    (void)!read(systemd, heard, sizeof heard - 1);
+    close(systemd);
+    unlink(address.sun_path);
+    rmdir(folder);
+    signer_destroy(&signer);
+    assert_string_equal(heard, "WATCHDOG=1");
     (void)state;
 }
 
@@ -558,6 +583,7 @@ int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_commands_that_sign),
+        cmocka_unit_test(test_waiting_feeds_the_watchdog),
         cmocka_unit_test(test_large_document),
         cmocka_unit_test(test_commands_that_misbehave),
         cmocka_unit_test(test_commands_that_never_end),
