@@ -169,7 +169,8 @@ web_handler agent_on_metrics; /* answers /metrics in Prometheus' format */
 /* --- status_explain.c --- */
 
 void agent_add_reason(json_t *reasons, const struct agent_reason why); /* unless its code is NULL */
-void agent_add_core(json_t *reasons, enum coord_reason reason); /* unless it is REASON_NONE */
+/* Adds a reason of the core, unless it is REASON_NONE. */
+void agent_add_core(const struct agent *agent, json_t *reasons, enum coord_reason reason);
 
 /* --- status_open.c: chains without a pause --- */
 

@@ -11,7 +11,6 @@
 #include "node/upgrade/target.h"
 #include "node/guard/guard.h"
 #include "node/state/permit.h"
-#include "node/state/role.h"
 
 static struct coord_event event_of(enum coord_command command, int64_t expected_ms)
 {
@@ -117,7 +116,7 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
     const struct validator_status stand = status_compute(agent);
     json_t *object = obeyed ? json_pack("{s:b, s:s*}", "ok", 1, "note", note_of(agent, note))
                             : json_refusal(COMMAND_REFUSED, coord_reason_code(refusal), "%s",
-                                           role_describe_reason(agent, refusal));
+                                           advise_on_core_reason(agent, refusal).text);
     json_object_update_new(object, status_build_json(agent, &stand));
     json_object_update_new(
         object,

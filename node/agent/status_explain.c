@@ -91,11 +91,11 @@ void agent_add_reason(json_t *reasons, const struct agent_reason why)
         json_array_append_new(reasons, agent_reason_json(&why));
 }
 
-void agent_add_core(json_t *reasons, enum coord_reason reason)
+void agent_add_core(const struct agent *agent, json_t *reasons, enum coord_reason reason)
 {
     if (reason != REASON_NONE)
         agent_add_reason(reasons, reason_format(coord_reason_code(reason), true, "%s",
-                                                coord_reason_sentence(reason)));
+                                                advise_on_core_reason(agent, reason).text));
 }
 
 /* What the draw has left beside the permits that it gave, for one of our weight. */
@@ -128,11 +128,11 @@ static void look_at_draw(const struct agent *agent, json_t *reasons)
     enum view_reason reason = view_reason(agent_view(agent), d, agent->core.self, &rank);
     bool spent = view_validator(agent_view(agent), agent->core.self)->pause.n > d->boundary.n;
     if (reason == VIEW_PERMIT && !spent)
-        agent_add_core(reasons, coord_may_pause(&agent->core, agent_view(agent), d, rank));
+        agent_add_core(agent, reasons, coord_may_pause(&agent->core, agent_view(agent), d, rank));
     else if (reason != VIEW_PERMIT && !asks_for_nothing(reason))
         agent_add_reason(reasons, status_explain_no_permit(d, reason, rank));
     else if (!d->complete)
-        agent_add_core(reasons, REASON_HISTORY);
+        agent_add_core(agent, reasons, REASON_HISTORY);
     else if (!has_room(agent, d))
         agent_add_reason(reasons, reason_format("no-room", true,
                                                 "epoch %" PRIu64 ": the budget is %" PRId64
@@ -153,7 +153,7 @@ static const char *within_turn(const struct agent *agent, json_t *reasons)
     else if (!agent_in_set(agent) && !behind && m->flight.kind == TX_OTHER)
         return "not in the set: the network does not need this node now";
     else if (!agent_in_set(agent))
-        agent_add_core(reasons, behind ? REASON_CATCHING_UP : REASON_BUSY);
+        agent_add_core(agent, reasons, behind ? REASON_CATCHING_UP : REASON_BUSY);
     return NULL;
 }
 
@@ -188,7 +188,7 @@ static struct coord as_if_wanted(const struct agent *agent, int64_t expected_ms)
 static const char *judge_turn(const struct agent *agent, int64_t expected_ms, json_t *reasons)
 {
     const struct coord core = as_if_wanted(agent, expected_ms);
-    agent_add_core(reasons, coord_may_join(&core, agent_view(agent)));
+    agent_add_core(agent, reasons, coord_may_join(&core, agent_view(agent)));
     look_at_draw(agent, reasons);
     return json_array_size(reasons) == 0
                ? "a permit would be available now; this requests it and then reboots the host: "

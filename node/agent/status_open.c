@@ -109,7 +109,7 @@ const char *agent_open_draw_judge_stop(const struct agent *agent, int64_t expect
     else if (!agent_in_set(agent))
         return "not in the set: the network does not need this node now";
     else if (against != REASON_NONE)
-        agent_add_core(reasons, against);
+        agent_add_core(agent, reasons, against);
     else if (!boundaries_latest(agent->follow.boundaries, &latest) &&
              others_keep_quorum(view, agent->core.self))
         return "the others continue without this node, which misses blocks then; no turns are "

@@ -16,7 +16,7 @@ static void say(struct agent *agent, const struct coord_say *what)
     char text[300];
     enum verdict verdict = agent->guard.trial.verdict;
     if (what->reason == REASON_JAILED && settings_watches_only(agent->settings)) {
-        agent_say(agent, what->level, "%s", advise_unjail(agent).text);
+        agent_say(agent, what->level, "%s", advise_on_core_reason(agent, what->reason).text);
         return;
     }
     bool gives_up = what->line == SAY_STALLED || what->line == SAY_MUTE;

@@ -35,7 +35,7 @@ static json_t *barred(const struct agent *agent)
     enum coord_state state = agent->core.memory.state;
     bool stuck = told == REASON_JAILED || told == REASON_TRUSTEES ||
                  ((told == REASON_BY_HAND || told == REASON_BY_UPGRADE) && state == COORD_IDLE);
-    return stuck ? failed("barred", coord_reason_sentence(told)) : NULL;
+    return stuck ? failed("barred", advise_on_core_reason(agent, told).text) : NULL;
 }
 
 static json_t *judge_out(const struct agent *agent, const struct agent_waiter *waiter)
@@ -53,7 +53,7 @@ static json_t *judge_out(const struct agent *agent, const struct agent_waiter *w
                        ? "the node is stopped; `stagger unpause` starts it"
                        : "its turn: stop the node now; `stagger unpause` when it is running again");
     if (waiter->commanded && !by_hand && waiter->own == COMMAND_FORCE && why != REASON_NONE)
-        return failed(coord_reason_code(why), coord_reason_sentence(why));
+        return failed(coord_reason_code(why), advise_on_core_reason(agent, why).text);
     if (waiter->commanded && !by_hand)
         return failed("called-off", "the pause was cancelled");
     return agent_is_away(agent) ? reached("out", "out of the set: the agent is working on the node")
@@ -76,6 +76,16 @@ static bool is_doubtful(const struct agent *agent)
     return agent->core.memory.trial && agent->core.memory.attempts > 0;
 }
 
+/* Answers for a restart that has succeeded although the validator is not in the set, as when others
+ * have more stake. */
+static json_t *answer_restart_outside_set(const struct agent *agent)
+{
+    char text[ADVICE_MAX + 20];
+    snprintf(text, sizeof text, "restarted; %s",
+             advise_on_core_reason(agent, REASON_NOT_MEMBER).text);
+    return reached("done", text);
+}
+
 static json_t *judge_done(const struct agent *agent, const struct agent_waiter *waiter)
 {
     bool rebooted = waiter->commanded && waiter->own == COMMAND_REBOOT;
@@ -90,10 +100,13 @@ static json_t *judge_done(const struct agent *agent, const struct agent_waiter *
         return failed("called-off", "the restart was cancelled");
     if (rebooted && agent_is_follower(agent))
         return reached("done", "restarted, and in sync again");
-    json_t *stuck = agent_is_ready(agent) && !agent_in_set(agent) ? barred(agent) : NULL;
-    return stuck ? stuck
-                 : reached("done",
-                           rebooted ? "restarted, and in the set again" : "nothing is in progress");
+    bool is_outside = agent_is_ready(agent) && !agent_in_set(agent);
+    json_t *stuck = is_outside ? barred(agent) : NULL;
+    if (stuck)
+        return stuck;
+    if (rebooted && is_outside)
+        return answer_restart_outside_set(agent);
+    return reached("done", rebooted ? "restarted, and in the set again" : "nothing is in progress");
 }
 
 static json_t *judge(const struct agent *agent, const struct agent_waiter *waiter)

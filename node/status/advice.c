@@ -56,8 +56,9 @@ struct advice advise_restart(const struct agent *agent)
 bool status_is_version_working(const struct agent *agent)
 {
     struct instant since;
-    return status_node_answers(agent) && !guard_is_left_behind(agent) &&
-           !status_signs_nothing(agent, 0, &since);
+    if (!status_node_answers(agent))
+        return status_has_node_just_signed(agent);
+    return !guard_is_left_behind(agent) && !status_signs_nothing(agent, 0, &since);
 }
 
 struct advice advise_undo(const struct agent *agent)

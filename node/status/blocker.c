@@ -117,16 +117,11 @@ static struct shell_line find_core_remedy(enum coord_reason reason)
  * more than the core. */
 static struct advice explain_reason(const struct agent *agent, enum coord_reason reason)
 {
-    const struct chain_patience *patience = &agent_facts(agent)->patience;
-    bool is_open = settings_watches_only(agent->settings);
     struct advice advice = {.text = ""};
     if (reason == REASON_TRUSTEES)
         return advise_trustees(agent);
-    if (reason == REASON_JAILED && is_open)
-        return advise_unjail(agent);
-    if (reason == REASON_NOT_MEMBER && is_open &&
-        (patience->who.found || patience->staked_elsewhere))
-        return advise_outside_set(agent);
+    if (reason == REASON_JAILED || reason == REASON_NOT_MEMBER)
+        return advise_on_core_reason(agent, reason);
     if ((reason == REASON_ALERT && alerts_explain_block(agent->alerts, advice.text, FAULT_MAX)) ||
         (reason == REASON_BY_UPGRADE && explain_pause_by_upgrade(agent, advice.text, FAULT_MAX)) ||
         (reason == REASON_FUNDS && advise_funds_for_turn(agent, &advice)) ||

@@ -92,6 +92,9 @@ size_t concern_measure_first_clause(const char *text);
  * safe. Returns the concern. */
 struct concern *concern_set_remedy(const struct agent *agent, struct concern *concern,
                                    struct shell_line remedy);
+/* Returns whether the node has logged a wrong hash at the height at which the chain has halted.
+ * Correct nodes log that too, about the proposals of the others. */
+bool status_is_hash_disputed(const struct agent *agent);
 /* Returns whether a turn or a step is already working on the node, so that the operator need not
  * run a command. */
 bool status_is_node_worked_on(const struct agent *agent);

@@ -80,13 +80,36 @@ static bool can_runtime_see_node(const struct agent *agent)
     return agent->runtime && runtime_sees_node(agent->runtime);
 }
 
-bool status_signs_without_rpc(const struct agent *agent)
+/* Returns whether the validator is in the set, and the agent has just seen a new block. */
+static bool can_see_signatures(const struct agent *agent)
 {
-    return !status_node_answers(agent) && agent->feed && agent_is_ready(agent) &&
-           agent_in_set(agent) && measure_unanswered_ms(agent) >= GONE_MS &&
-           measure_unsigned_ms(agent) == 0 &&
+    return agent->feed && agent_is_ready(agent) && agent_in_set(agent) &&
            zclock_mono() - agent->follow.block_seen_ms <
                UNHEARD_BLOCKS * agent_pace_ms(agent) + AROUND_MS;
+}
+
+bool status_signs_without_rpc(const struct agent *agent)
+{
+    return !status_node_answers(agent) && can_see_signatures(agent) &&
+           measure_unanswered_ms(agent) >= GONE_MS && measure_unsigned_ms(agent) == 0;
+}
+
+bool status_has_node_just_signed(const struct agent *agent)
+{
+    if (!can_see_signatures(agent) || settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON) ||
+        (agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN))
+        return false;
+    const struct view *view = agent_view(agent);
+    int64_t started_ms = agent->queries.node_started_ms;
+    int64_t since_ms = started_ms > 0 ? agent_now().ms - (zclock_mono() - started_ms) : 0;
+    struct height h = view_head(view);
+    for (uint32_t i = 0; i < LEAST_BLOCKS && h.n > 1; i++, h.n--) {
+        /* A block carries the signatures for the one before it. */
+        const struct view_pulse *before = view_pulse(view, height_before(h, 1));
+        if (before && before->time.ms >= since_ms && turns_sign(view, agent->core.self, h) == '1')
+            return true;
+    }
+    return false;
 }
 
 /* Returns whether the node has not answered for long enough to count as down. It gets more time

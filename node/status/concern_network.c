@@ -139,7 +139,7 @@ static void check_block_production(const struct agent *agent, struct concerns *a
     int64_t silent_ms = agent->follow.ready ? measure_silence_ms(agent) : 0;
     bool tells = !agent->follow.halted && status_node_answers(agent);
     concern_mark_known(all, MESSAGE_HALTED, agent->follow.ready && tells && silent_ms == 0);
-    if (silent_ms > 0 && tells && !concern_has_node_error(all))
+    if (silent_ms > 0 && tells && (!concern_has_node_error(all) || status_is_hash_disputed(agent)))
         report_no_blocks(agent, agent_now().ms - silent_ms, all);
 }
 

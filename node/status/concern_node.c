@@ -2,6 +2,7 @@
  * follows the chain. */
 #include <inttypes.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "node/guard/guard.h"
 #include "node/backup/backup.h"
@@ -180,28 +181,57 @@ static void report_lowered_signing_state(const struct agent *agent, struct conce
         SHELL_LINE("stagger", "signing-state", "restore"));
 }
 
+/* Writes the path of the node's data. Returns false if its home is not known. */
+static bool find_data_folder(const struct agent *agent, char data[PLACE_MAX])
+{
+    const char *home = place_home(agent->settings);
+    snprintf(data, PLACE_MAX, "%s/data", home ? home : "");
+    return home != NULL;
+}
+
+/* Returns whether the disk that the node has found full is seen to have room again. A node that
+ * keeps exiting might lack something that this does not measure, such as a quota or another disk. */
+static bool has_room_again(const struct agent *agent)
+{
+    char data[PLACE_MAX];
+    return find_data_folder(agent, data) && access(data, F_OK) == 0 && !backup_is_full(data) &&
+           !guard_is_crashing(agent);
+}
+
+/* Advises making room, and the restart without which a node that has caught the error stays stuck. */
+static struct advice advise_on_full_disk(const struct agent *agent)
+{
+    char data[PLACE_MAX];
+    return remedy_advise(
+        find_data_folder(agent, data) ? SHELL_LINE("df", "-h", data) : SHELL_LINE("df", "-h"),
+        " shows where to make room; after that the node needs a restart, unless it gets one anyway");
+}
+
 /* Advises on the kind of failure that the node's log shows: free disk space, roll back, restart, or
  * restore its data. */
 static struct advice advise_on_failure(const struct agent *agent, enum failure_kind kind)
 {
-    const char *home = place_home(agent->settings);
     const struct advice undo = advise_undo(agent);
-    char data[PLACE_MAX];
-    snprintf(data, sizeof data, "%s/data", home ? home : "");
     if (kind == FAILURE_DISK_FULL)
-        return remedy_advise(home ? SHELL_LINE("df", "-h", data) : SHELL_LINE("df", "-h"),
-                             " shows where to make room");
+        return advise_on_full_disk(agent);
     if (*undo.text)
         return undo;
     if (kind != FAILURE_WRONG_HASH)
         return advise_restart(agent);
     struct advice advice = {
         .text = "no restart mends that: it needs the right binary, and its data from a snapshot"};
-    if (home)
+    if (place_home(agent->settings))
         advice = remedy_advise(
             SHELL_LINE("stagger", "backup", "list"),
             " shows data from before; no restart mends it, only the right binary on such data or on a snapshot");
     return advice;
+}
+
+bool status_is_hash_disputed(const struct agent *agent)
+{
+    return agent->guard.cause.line.kind == FAILURE_WRONG_HASH && status_node_answers(agent) &&
+           guard_judge_chain(agent) == VERDICT_CHAIN_HALTED &&
+           guard_chain_height(agent) <= agent->guard.progress.height + 1;
 }
 
 /* Reports the failure that the node's log shows, with its remedy. */
@@ -213,11 +243,24 @@ static void report_logged_failure(const struct agent *agent, struct concerns *al
         [FAILURE_WRONG_HASH] = "its node's state differs from the chain's",
         [FAILURE_DISK_FULL] = "its node's disk is full"};
     const struct failure_line *cause = &agent->guard.cause.line;
-    const struct advice advice = advise_on_failure(agent, cause->kind),
-                        log = remedy_advise_log(agent->settings);
+    const char *meaning = meanings[cause->kind];
+    const struct advice log = remedy_advise_log(agent->settings);
+    struct advice advice;
+    if (cause->kind == FAILURE_DISK_FULL && has_room_again(agent)) {
+        meaning = "its node's disk was full, and has room again";
+        advice = advise_restart(agent);
+    } else if (status_is_hash_disputed(agent)) {
+        meaning = "the chain has stopped, and its node rejects a proposed block";
+        advice = (struct advice){
+            .text = "the agent cannot tell whether this node or the proposer is wrong: keep this "
+                    "node running and its data as they are, and compare versions and app hashes "
+                    "with the other operators"};
+    } else {
+        advice = advise_on_failure(agent, cause->kind);
+    }
     struct concern *concern =
         concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", get_down_since_ms(agent),
-                    "%s: \"%s\"; %s", meanings[cause->kind], cause->text, advice.text);
+                    "%s: \"%s\"; %s", meaning, cause->text, advice.text);
     concern_set_remedy(agent, concern, advice.remedy);
     concern_set_remedy(agent, concern, log.remedy);
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "node/feed/turns.h"
+#include "node/state/role.h"
 #include "node/status/status.h"
 
 int64_t status_get_turn_downtime_ms(const struct agent *agent)
@@ -118,5 +119,18 @@ struct advice advise_outside_set(const struct agent *agent)
             text, size,
             "%s signs for no validator of chain %s: set chain.node to the validator's own node",
             rpc_endpoint_url(agent->rpc, 0), get_chain_id(agent));
+    return advice;
+}
+
+struct advice advise_on_core_reason(const struct agent *agent, enum coord_reason reason)
+{
+    const struct chain_patience *p = &agent_facts(agent)->patience;
+    bool is_open = settings_watches_only(agent->settings);
+    struct advice advice = {.text = ""};
+    if (is_open && reason == REASON_JAILED)
+        return advise_unjail(agent);
+    if (is_open && reason == REASON_NOT_MEMBER && (p->who.found || p->staked_elsewhere))
+        return advise_outside_set(agent);
+    snprintf(advice.text, sizeof advice.text, "%s", role_describe_reason(agent, reason));
     return advice;
 }

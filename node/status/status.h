@@ -92,6 +92,9 @@ MUST_CHECK bool status_explain_node_down(const struct agent *agent, bool lasts,
                                          struct advice *advice);
 /* Returns whether the validator signs although its node's RPC does not answer. */
 bool status_signs_without_rpc(const struct agent *agent);
+/* Returns whether one of the latest blocks has a signature that this node has made since its start,
+ * and the node is not known to have exited. With runtime.signs_on, no signature shows that. */
+bool status_has_node_just_signed(const struct agent *agent);
 /* Updates since when the node has not answered; call it each second. */
 void status_track_node_downtime(struct agent *agent);
 /* Returns whether the node's RPC has answered the latest request. */
@@ -126,7 +129,7 @@ struct advice advise_on_no_signature(const struct agent *agent);
 struct advice advise_next_version(const struct agent *agent);
 
 /* Returns whether the node follows the chain, and the validator signs with it if it is in the
- * set. */
+ * set. If its RPC does not answer, only its signatures show that. */
 bool status_is_version_working(const struct agent *agent);
 
 /* --- jail.c: jail, and a validator outside of the set, on a chain without a pause --- */
@@ -150,5 +153,8 @@ bool status_has_node_reported_key(const struct agent *agent);
 bool status_is_outside_at_start(const struct agent *agent);
 /* Explains why the validator is not in the set (from CHAIN_SELF), and what to do. */
 struct advice advise_outside_set(const struct agent *agent);
+/* Returns the sentence for a reason of the core, as it is true for this node on this chain. Use it
+ * for any reason that can be jail or absence from the set, for which the core has only KIRA's words. */
+struct advice advise_on_core_reason(const struct agent *agent, enum coord_reason reason);
 
 #endif

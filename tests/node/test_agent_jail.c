@@ -69,14 +69,14 @@ static struct trial_record *begin_trial(void)
     return record;
 }
 
-/* Returns a concern about missed blocks; without one, its text is "". */
-static struct concern find_signing_concern(void)
+/* Returns the validator's concern of this kind; without one, its text is "". */
+static struct concern find_concern(enum message_kind kind)
 {
     struct concerns *all = calloc(1, sizeof *all);
     struct concern found = {.text = ""};
     concerns_check_validator(desk_agent, all);
     for (uint32_t i = 0; i < all->count; i++)
-        if (all->list[i].kind == MESSAGE_SIGNING)
+        if (all->list[i].kind == kind)
             found = all->list[i];
     free(all);
     return found;
@@ -167,10 +167,10 @@ static void a_maintenance_close_to_jail_is_critical(void **state)
     desk_until(COORD_OFFLINE);
     desk_blocks(3);
     set_missed(60);
-    assert_string_equal(find_signing_concern().text, "");
+    assert_string_equal(find_concern(MESSAGE_SIGNING).text, "");
 
     set_missed(91);
-    const struct concern concern = find_signing_concern();
+    const struct concern concern = find_concern(MESSAGE_SIGNING);
     assert_int_equal(concern.level, MESSAGE_CRITICAL);
     assert_non_null(strstr(concern.text, "close to jail"));
     assert_string_equal(shell_write_line(&concern.remedy, line), "stagger unpause");
@@ -180,7 +180,7 @@ static void a_validator_that_signs_close_to_jail_is_calm(void **state)
 {
     (void)state;
     set_missed(110);
-    assert_string_equal(find_signing_concern().text, "");
+    assert_string_equal(find_concern(MESSAGE_SIGNING).text, "");
 }
 
 static void miss_every_other_block(uint32_t times)
@@ -196,11 +196,11 @@ static void only_its_own_misses_advise_against_a_version(void **state)
     (void)state;
     miss_every_other_block(10);
     begin_trial();
-    assert_non_null(strstr(find_signing_concern().text, "it has missed 10 of the last"));
-    assert_null(strstr(find_signing_concern().text, "restores"));
+    assert_non_null(strstr(find_concern(MESSAGE_SIGNING).text, "it has missed 10 of the last"));
+    assert_null(strstr(find_concern(MESSAGE_SIGNING).text, "restores"));
 
     desk_agent->guard.trial.evidence.misses = 10;
-    assert_non_null(strstr(find_signing_concern().text, "restores the previous version"));
+    assert_non_null(strstr(find_concern(MESSAGE_SIGNING).text, "restores the previous version"));
 }
 
 static void a_return_fits_into_the_time_until_jail(void **state)
@@ -222,6 +222,89 @@ static void a_return_fits_into_the_time_until_jail(void **state)
         "jail");
 }
 
+/* Asserts the answer's outcome and a part of its text, and closes the connection. */
+static void expect_answer_text(struct probe *probe, bool ok, const char *part)
+{
+    json_t *answer = desk_hear_answer(probe);
+    assert_int_equal(json_is_true(json_object_get(answer, "ok")), ok);
+    if (!strstr(desk_text_in(answer, "text"), part))
+        fail_msg("it says: %s\n  expected: %s", desk_text_in(answer, "text"), part);
+    json_decref(answer);
+    probe_close(probe);
+}
+
+static void remove_us_from_set(enum coord_status status)
+{
+    world_put(&desk_world, US, false);
+    desk_world.self.status = status;
+    desk_blocks(3);
+    world_tell_self(&desk_world);
+    desk_changed();
+}
+
+static void an_outranked_validator_is_not_in_the_set_after_a_restart(void **state)
+{
+    (void)state;
+    facts->patience.who.found = true;
+    remove_us_from_set(COORD_ACTIVE);
+    desk_agent->core.memory.later_ms = 1; /* the agent is busy until desk_changed() */
+    struct probe probe = desk_probe();
+    probe_say(&probe, "{\"command\":\"wait\",\"for\":\"done\"}\n");
+    desk_expect_waiting(&probe);
+    struct agent_waiter *waiter = &desk_agent->desk->waiters[0];
+    waiter->commanded = waiter->installed = true;
+    waiter->own = COMMAND_REBOOT;
+    desk_changed();
+    expect_answer_text(&probe, true, "restarted; this validator is not in the set, but it is not");
+}
+
+static void a_jailed_validator_is_told_to_unjail(void **state)
+{
+    (void)state;
+    remove_us_from_set(COORD_JAILED);
+    struct probe probe = desk_probe();
+    probe_say(&probe, "{\"command\":\"wait\",\"for\":\"back\"}\n");
+    expect_answer_text(&probe, false, "tx slashing unjail");
+
+    json_t *reasons = json_array();
+    agent_add_core(desk_agent, reasons, REASON_JAILED);
+    assert_non_null(strstr(desk_text_in(json_array_get(reasons, 0), "sentence"), "unjail"));
+    json_decref(reasons);
+}
+
+static void a_jailed_validator_is_not_threatened_with_jail(void **state)
+{
+    (void)state;
+    json_decref(desk_ask("{\"command\":\"pause\",\"reason\":\"a disk\",\"expected_ms\":60000}\n"));
+    desk_until(COORD_OFFLINE);
+    desk_blocks(40);
+    assert_non_null(strstr(find_concern(MESSAGE_AWAY).text, "jails the validator in"));
+
+    desk_agent->core.own.status = COORD_JAILED; /* no block has shown that yet */
+    assert_non_null(strstr(find_concern(MESSAGE_AWAY).text, "longer than the planned"));
+    assert_null(strstr(find_concern(MESSAGE_AWAY).text, "jails the validator in"));
+}
+
+static void a_refused_cancel_names_its_flag(void **state)
+{
+    (void)state;
+    struct chain_comparison *nodes = (struct chain_comparison *)chain_comparison(desk_agent->chain);
+    nodes->count = 1;
+    nodes->witnesses[0].answered = true;
+    begin_trial();
+    desk_expect_refusal("{\"command\":\"cancel\"}\n", COMMAND_REFUSED,
+                        coord_reason_code(REASON_NOTHING), "`stagger cancel --restore`");
+}
+
+static void a_refused_restart_in_a_maintenance_names_its_flag(void **state)
+{
+    (void)state;
+    json_decref(desk_ask("{\"command\":\"pause\",\"reason\":\"a disk\"}\n"));
+    desk_until(COORD_OFFLINE);
+    desk_blocks(3);
+    desk_expect_refusal("{\"command\":\"reboot\"}\n", COMMAND_REFUSED, "busy", "--end-maintenance");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin_test, end_test)
@@ -235,6 +318,11 @@ int main(void)
         TEST(a_validator_that_signs_close_to_jail_is_calm),
         TEST(only_its_own_misses_advise_against_a_version),
         TEST(a_return_fits_into_the_time_until_jail),
+        TEST(an_outranked_validator_is_not_in_the_set_after_a_restart),
+        TEST(a_jailed_validator_is_told_to_unjail),
+        TEST(a_jailed_validator_is_not_threatened_with_jail),
+        TEST(a_refused_cancel_names_its_flag),
+        TEST(a_refused_restart_in_a_maintenance_names_its_flag),
     };
 #undef TEST
     return cmocka_run_group_tests_name("agent_jail", tests, NULL, NULL);

@@ -11,9 +11,11 @@
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
+#include "node/agent/desk.h"
 #include "node/status/concern.h"
 #include "node/command/status_check.h"
 #include "tests/node/incidents.h"
@@ -294,10 +296,105 @@ static void only_lasting_warnings_are_logged(void **state)
     night_end();
 }
 
+/* Asserts that `status` contains one text and not the other. */
+static void assert_status_says(const char *said, const char *unsaid)
+{
+    struct night_outputs outputs;
+    night_read_outputs(&outputs);
+    char *text = json_dumps(json_object_get(outputs.status, "concerns"), 0);
+    if (!strstr(text, said) || strstr(text, unsaid))
+        fail_msg("%s\n  expected \"%s\", and not \"%s\"", text, said, unsaid);
+    free(text);
+    night_free_outputs(&outputs);
+}
+
+static void change_setting(enum setting setting, const char *value)
+{
+    struct fault fault;
+    assert_true(
+        settings_read_flag((struct settings *)night.agent->settings, setting, value, &fault));
+}
+
+static void a_disk_with_room_again_needs_a_restart(void **state)
+{
+    (void)state;
+    char data[PATH_MAX];
+    night_begin();
+    change_setting(SETTING_PROCESS_HOME, agent_dir(night.agent));
+    snprintf(data, sizeof data, "%s/data", agent_dir(night.agent));
+    assert_int_equal(symlink(".", data), 0);
+    hang_our_node();
+    night.disk_full = true;
+    night.agent->guard.cause.line = (struct failure_line){FAILURE_DISK_FULL, "no space left"};
+    night_advance(MINUTE_MS);
+    assert_status_says("its node's disk is full", "stagger reboot");
+
+    night.disk_full = false;
+    assert_status_says("its node's disk was full", "df -h");
+    assert_status_says("\"remedy\": \"stagger reboot\"", "is full");
+
+    night.agent->guard.cause.exits = 2; /* restarts have not helped */
+    assert_status_says("df -h", "stagger reboot");
+    night_end();
+}
+
+/* Lets the nodes of chain.others report that they have stayed at this height for a minute. */
+static void report_others_stopped_at(uint64_t height)
+{
+    int64_t now_ms = night.chain.now.ms;
+    night.agent->guard.progress.others = (struct height_report){
+        .height = height, .heard_ms = now_ms, .since_ms = now_ms - MINUTE_MS};
+}
+
+static void a_wrong_hash_in_a_halt_blames_no_one(void **state)
+{
+    (void)state;
+    night_begin();
+    stop_chain_for_all();
+    night_advance(2 * MINUTE_MS);
+    night.agent->guard.cause.line = (struct failure_line){FAILURE_WRONG_HASH, "wrong AppHash"};
+    report_others_stopped_at(night.chain.height);
+    assert_status_says("wrong AppHash\\\"; the agent cannot tell", "snapshot");
+    assert_status_says("the chain has stopped for everyone", "state differs");
+
+    report_others_stopped_at(night.chain.height + 20); /* they have accepted what it rejects */
+    assert_status_says("state differs", "cannot tell");
+    night_end();
+}
+
+static void a_plain_cancel_keeps_a_version_that_signs_without_rpc(void **state)
+{
+    (void)state;
+    const struct agent_request cancel = {.question = ASK_CANCEL};
+    night_begin();
+    struct agent *agent = night.agent;
+    night.target = "v2";
+    agent->guard.trial.record.stage = TRIAL_INSTALLED;
+    agent->queries.node_started_ms = night.chain.now.ms - MINUTE_MS;
+    night.own.answers = false;
+    assert_false(agent_cancels_version(agent, &cancel));
+
+    night.chain.node.up = false; /* it has exited */
+    assert_true(agent_cancels_version(agent, &cancel));
+    night.chain.node.up = true;
+
+    agent->queries.node_started_ms = night.chain.now.ms; /* the signatures are from before */
+    assert_true(agent_cancels_version(agent, &cancel));
+    agent->queries.node_started_ms -= MINUTE_MS;
+
+    change_setting(SETTING_RUNTIME_SIGNS_ON, "yes");
+    assert_true(agent_cancels_version(agent, &cancel));
+    night_end();
+}
+
 int main(int count, char **words)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(only_lasting_warnings_are_logged),
-                                       cmocka_unit_test(every_incident_is_reported)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_lasting_warnings_are_logged),
+        cmocka_unit_test(a_disk_with_room_again_needs_a_restart),
+        cmocka_unit_test(a_wrong_hash_in_a_halt_blames_no_one),
+        cmocka_unit_test(a_plain_cancel_keeps_a_version_that_signs_without_rpc),
+        cmocka_unit_test(every_incident_is_reported)};
     name_filter = count > 1 ? words[1] : NULL;
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
