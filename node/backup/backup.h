@@ -35,7 +35,7 @@
 enum backup_sacrifice {
     BACKUP_SACRIFICE_FAILED, /* the data of versions that have failed */
     BACKUP_SACRIFICE_OLDER,  /* backups other than the latest, the last good one, and `spared` */
-    BACKUP_SACRIFICE_ANY,    /* the node would stop otherwise, and no version is on trial */
+    BACKUP_SACRIFICE_ANY,    /* the node would stop otherwise, and its version is proven */
 };
 
 struct backup {

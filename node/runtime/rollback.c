@@ -199,20 +199,24 @@ static void tidy_backups(struct rollback *rollback, enum backup_sacrifice sacrif
         (void)!backup_run(&rollback->tidy, &config, BACKUP_TIDY, rollback->name, NULL);
 }
 
-/* Removes a backup if the node's disk is full, since the node would stop otherwise. */
+/* Removes a backup if the node's disk is full, since the node would stop otherwise. The one from
+ * before an unproven upgrade stays: a migration that has filled the disk can have ruined the data. */
 static void make_room(struct rollback *rollback)
 {
     char data[PLACE_MAX];
     bool was_full = rollback->is_disk_full;
+    bool keeps_latest = rollback->config->facts->is_switch_unproven;
     if (!are_backups_wanted(rollback))
         return;
     snprintf(data, sizeof data, "%s/data", get_home(rollback));
     rollback->is_disk_full = backup_is_full(data);
     if (rollback->is_disk_full && !was_full)
-        runtime_note(rollback->runtime, "the disk is full: the oldest backup of the data, if there "
-                                        "is one, is removed");
+        runtime_note(rollback->runtime, "the disk is full: %s",
+                     keeps_latest
+                         ? "make room; the latest backup stays until the upgrade has succeeded"
+                         : "the oldest backup of the data, if there is one, is removed");
     if (rollback->is_disk_full)
-        tidy_backups(rollback, BACKUP_SACRIFICE_ANY);
+        tidy_backups(rollback, keeps_latest ? BACKUP_SACRIFICE_OLDER : BACKUP_SACRIFICE_ANY);
 }
 
 /* Sets disk space aside for a restore (node/backup/reserve.h) if backups are wanted and none is
@@ -227,8 +231,8 @@ static void renew_reserve(const struct rollback *rollback)
 }
 
 /* Starts saving a copy of the running version's folder for a rollback, if there is none or the node
- * has run for a minute with changed files. If that fails, a rollback finds the previous version by
- * its name. */
+ * has run for a minute with changed files and is in sync. If that fails, a rollback finds the
+ * previous version by its name. */
 static void refresh_version_copy(struct rollback *rollback)
 {
     const struct backup_run_config config = describe_run(rollback, NULL);
@@ -237,7 +241,8 @@ static void refresh_version_copy(struct rollback *rollback)
     char path[COSMOVISOR_PATH_MAX];
     if (rollback->version_copy || !find_tree(rollback, &tree))
         return;
-    bool is_outdated = runtime_sees_node(rollback->runtime) && version_is_patched(&tree, version) &&
+    bool is_outdated = rollback->config->facts->is_in_sync &&
+                       runtime_sees_node(rollback->runtime) && version_is_patched(&tree, version) &&
                        version_has_run(&tree, PATCH_PROVEN_MS);
     if (is_outdated || !version_copy_find(&tree, version, path))
         (void)!backup_run(&rollback->version_copy, &config, BACKUP_COPY_VERSION, NULL, NULL);

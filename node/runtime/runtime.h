@@ -95,7 +95,9 @@ struct runtime_facts {
     bool is_switch;                /* the step is one of the switch at a height, */
     char plan[RUNTIME_TARGET_MAX]; /* for this upgrade; "" if it only restarts the node */
     enum runtime_backup backup;
-    bool is_migrating; /* the version on trial is busy, and has not opened its RPC yet */
+    bool is_migrating;       /* the version on trial is busy, and has not opened its RPC yet */
+    bool is_switch_unproven; /* the version of an upgrade's height has not succeeded yet */
+    bool is_in_sync;         /* the node follows the chain now */
 };
 
 struct runtime_job;

@@ -15,7 +15,8 @@
 #include "proto/base/stranger.h"
 
 #define NEAR_BLOCKS 10
-#define RESTS_MS 5000 /* without a new block: its own settings may have stopped it */
+#define FOLLOWS_MS 30000 /* since its latest block, a node counts as in sync */
+#define RESTS_MS 5000    /* without a new block: its own settings may have stopped it */
 
 /* --- the node --- */
 
@@ -408,6 +409,22 @@ static void perform_effect(struct agent *agent, enum height_effect effect)
     start_node_step(agent, next);
 }
 
+/* Tells the runtime what it needs to know before it gives up a backup or a version's copy. A switch
+ * that has failed before its backup was made has not touched the data. */
+static void update_facts_for_upkeep(struct agent *agent)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct guard_progress *progress = &agent->guard.progress;
+    agent->node.facts.is_switch_unproven =
+        at_height->trial.plan.height > 0 ||
+        (at_height_has_failed(at_height) && agent->runtime && runtime_has_backup(agent->runtime));
+    /* A chain that waits for transactions for ever has to show a block within the upkeep's minute. */
+    int64_t idle_ms = progress->idle_ms < INT64_MAX ? progress->idle_ms : FOLLOWS_MS;
+    agent->node.facts.is_in_sync = progress->answers && !progress->catches_up &&
+                                   progress->rose_ms > 0 &&
+                                   zclock_mono() - progress->rose_ms - FOLLOWS_MS < idle_ms;
+}
+
 /* Sets node.holder, which says whether the upgrade or the restart turns control the node, and
  * updates node.fails and follow.halted. The upgrade keeps the node between retries and while the
  * binary is missing, so that the core does not start it. */
@@ -426,6 +443,7 @@ static void update_node_holder(struct agent *agent)
             *holder = waits ? HELD_FOR_UPGRADE : HELD_BY_TURN;
     }
     agent->node.fails = at_height_get_failing_name(agent) != NULL;
+    update_facts_for_upkeep(agent);
     upgrade_update_halted(agent);
 }
 
@@ -453,6 +471,7 @@ void at_height_poll(void *owner)
         at_height->plan = get_scheduled_plan(agent);
         at_height->facts.head = node_height_estimate_head(agent);
         check_halt_settings(agent, ours);
+        update_facts_for_upkeep(agent);
         upgrade_update_halted(agent);
         return;
     }
@@ -515,6 +534,7 @@ bool at_height_open(struct agent *agent, struct fault *fault)
         at_height->asked =
             watch_create(agent->loop, UPGRADE_INFO_FILE, on_upgrade_info_changed, agent);
         upgrade_trial_resume(agent);
+        update_facts_for_upkeep(agent);
     }
     return wake_open(&at_height->soon, agent->loop, at_height_poll, agent, fault);
 }
