@@ -59,7 +59,8 @@ static const char *const proxies[] = {"http_proxy", "https_proxy", "all_proxy", 
                                       "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY"};
 
 /* Runs the command `words` under bwrap with `options`, in which "@" stands for `folder`, and waits
- * for it. It gets this process's proxy variables. Its output replaces FOLDER/log. */
+ * for it. It gets this process's proxy variables. Its output replaces FOLDER/log. It is ended
+ * before it fills the disk, which the node can be using too. */
 static bool run_bwrap(const char *options, const char *const *words, const char *folder,
                       struct fault *fault)
 {
@@ -85,7 +86,7 @@ static bool run_bwrap(const char *options, const char *const *words, const char 
     argv[count] = NULL;
     snprintf(log, sizeof log, "%.4000s/log", folder);
     (void)unlink(log); /* its first line is reported as the reason of a failure */
-    bool good = list && program_run_logged(argv, folder, log, STEP_MS, fault);
+    bool good = list && program_run_while_room(argv, folder, log, STEP_MS, fault);
     free(list);
     return good;
 }
@@ -106,6 +107,9 @@ static bool run_in_sandbox(const char *const *words, const char *folder, struct 
 {
     static const char *const nothing[] = {"true", NULL};
     char options[sizeof sandbox_options + 50];
+    int OPENED disk = disk_folder(folder, fault);
+    if (disk < 0 || !disk_has_room(disk, 0, fault))
+        return false;
     for (size_t i = 0; i < sizeof proc / sizeof *proc; i++) {
         snprintf(options, sizeof options, "%s %s /proc", sandbox_options, proc[i]);
         if (run_bwrap(options, nothing, folder, fault))

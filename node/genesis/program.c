@@ -29,6 +29,9 @@
 #define LOG "run.log"
 #define ARGV_MAX 100
 #define LOG_MAX ((size_t)1 << 20)
+#define ROOM_CHECK_MS 100
+
+static const uint16_t no_ports[SANDBOX_PORTS] = {0};
 
 bool program_find(const char *name, char path[PROGRAM_PATH_MAX], struct fault *fault)
 {
@@ -199,11 +202,19 @@ bool program_run_logged(const char *const *argv, const char *home, const char *l
     return program_run_for_status(argv, home, log, ms, &status, fault);
 }
 
+/* Sets the fault for a program that has failed, or has not `ended` in time. Returns false. */
+static bool explain_failure(const char *const *argv, const char *log, bool ended,
+                            struct fault *fault)
+{
+    char message[200];
+    read_error_line(log, message);
+    return fault_set(fault, "%.150s %s %s: %.150s", argv[0], argv[1],
+                     ended ? "failed" : "did not finish in time", message);
+}
+
 bool program_run_for_status(const char *const *argv, const char *home, const char *log, int ms,
                             int *status, struct fault *fault)
 {
-    static const uint16_t no_ports[SANDBOX_PORTS] = {0};
-    char message[200];
     pid_t pid = program_start_node(argv, home, log, no_ports, fault);
     *status = pid < 0 ? -errno : PROGRAM_TIMED_OUT;
     if (pid < 0)
@@ -211,11 +222,27 @@ bool program_run_for_status(const char *const *argv, const char *home, const cha
     bool ended = program_wait_for_exit(pid, ms, status);
     if (is_confined(argv[0]))
         (void)kill(-pid, SIGKILL); /* no child can leave its process group */
-    if (ended && *status == 0)
-        return true;
-    read_error_line(log, message);
-    return fault_set(fault, "%.150s %s %s: %.150s", argv[0], argv[1],
-                     ended ? "failed" : "did not finish in time", message);
+    return (ended && *status == 0) || explain_failure(argv, log, ended, fault);
+}
+
+bool program_run_while_room(const char *const *argv, const char *home, const char *log, int ms,
+                            struct fault *fault)
+{
+    int status;
+    int OPENED disk = disk_folder(home, fault);
+    pid_t pid = disk < 0 ? -1 : program_start_node(argv, home, log, no_ports, fault);
+    if (pid < 0)
+        return false;
+    bool has_room = true;
+    for (int waited_ms = 0; has_room && waited_ms < ms; waited_ms += ROOM_CHECK_MS) {
+        if (program_wait_for_exit(pid, ROOM_CHECK_MS, &status))
+            return status == 0 ||
+                   (disk_has_room(disk, 0, fault) && explain_failure(argv, log, true, fault));
+        has_room = disk_has_room(disk, 0, fault);
+    }
+    (void)kill(pid, SIGKILL);
+    (void)waitpid(pid, &status, 0);
+    return has_room && explain_failure(argv, log, false, fault);
 }
 
 bool program_run_with_arguments(char *const *program, const char *const *words, const char *home,

@@ -45,6 +45,11 @@ MUST_CHECK bool program_run(const char *const *argv, const char *home, int ms, s
 MUST_CHECK bool program_run_logged(const char *const *argv, const char *home, const char *log,
                                    int ms, struct fault *fault);
 
+/* Does what program_run_logged() does, but kills the program after a timeout, and as soon as the
+ * disk of `home` has only the node's spare room left (disk_has_room()). */
+MUST_CHECK bool program_run_while_room(const char *const *argv, const char *home, const char *log,
+                                       int ms, struct fault *fault);
+
 /* The status of a program that has not exited in time. */
 #define PROGRAM_TIMED_OUT INT_MIN
 /* Does what program_run_logged() does, and sets *status: as from wait(2), PROGRAM_TIMED_OUT, or

@@ -394,6 +394,18 @@ class Fetch(unittest.TestCase):
         self.assertEqual([p.name for p in self.program.parents[1].iterdir()], ["bin"])
 
     @unittest.skipUnless(os.geteuid() == 0 and shutil.which("bwrap") and shutil.which("git"), "as root; apt install bubblewrap git")
+    def test_a_build_ends_before_it_fills_the_disk(self):
+        install = "#!/bin/sh\nhead -c 20M /dev/zero >big; exec sleep 600\n"
+        url, commit = self.enterContext(served(self.home.parent, {"install": install.encode()}))
+        mount = 'mount -t tmpfs -o size=32m,mode=755 none "$0" && mkdir -p "$0/genesis/bin" && "$@"; echo "$? left: $(ls -A "$0")"'
+        words = ["unshare", "--mount", "--propagation", "private", "sh", "-c", mount, str(self.tree), STAGGER, "upgrade", "prepare", "--process-home",
+                 str(self.home), "--process-name", "noded", "--name", "v2", "--url", url, "--version", "release", "--checksum", commit,
+                 "--upgrade-build", "./install"]
+        done = subprocess.run(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=QUIET, check=False,
+                              timeout=120)
+        self.assertRegex(done.stdout, r"(?s)building commit.*no room: .* stay free for the node.*\n[1-9] left: genesis\n$")
+
+    @unittest.skipUnless(os.geteuid() == 0 and shutil.which("bwrap") and shutil.which("git"), "as root; apt install bubblewrap git")
     def test_sources_are_built_where_proc_is_covered(self):
         """As systemd does for the agent's service: Linux then refuses another /proc."""
         install = "#!/bin/sh\n[ -r /proc/self/status ] && printf '#!/bin/sh\\necho 3.0\\n' >$GOBIN/noded\n"
