@@ -79,6 +79,7 @@ add_library(stagger_node STATIC
     backup/copy.c
     backup/facts.c
     backup/folder.c
+    backup/linked_program.c
     backup/outside.c
     backup/reserve.c
     backup/restore.c

@@ -244,11 +244,18 @@ static int open_target(struct copy *copy, int in, int to, const char *name, bool
 
 bool copy_file(struct copy *copy, int from, int to, const char *name, struct fault *fault)
 {
-    bool changed = false;
     int OPENED in = openat(from, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
     if (in < 0 && errno == ENOENT)
         return true;
-    int out = in < 0 || !rights_may_copy(from, in) ? -1 : open_target(copy, in, to, name, &changed);
+    if (in < 0 || !rights_may_copy(from, in))
+        return fault_set(fault, "cannot be copied: %s", strerror(errno));
+    return copy_open_file(copy, in, to, name, fault);
+}
+
+bool copy_open_file(struct copy *copy, int in, int to, const char *name, struct fault *fault)
+{
+    bool changed = false;
+    int out = open_target(copy, in, to, name, &changed);
     bool good = out >= 0 && copy_contents(copy, in, out, &changed);
     if (good && changed)
         return queue_for_sync(copy, out, fault);

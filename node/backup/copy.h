@@ -29,6 +29,10 @@ struct copy {
 MUST_CHECK bool copy_file(struct copy *copy, int from, int to, const char *name,
                           struct fault *fault);
 
+/* Does the same for the open file `in`, which the caller has checked with rights_may_copy(). */
+MUST_CHECK bool copy_open_file(struct copy *copy, int in, int to, const char *name,
+                               struct fault *fault);
+
 /* Queues an open folder whose entries have changed for the next sync. It copies nothing. */
 MUST_CHECK bool copy_folder(struct copy *copy, int folder, struct fault *fault);
 

@@ -83,6 +83,16 @@ bool backup_belongs_to_other_node(const struct backup *backup, int folder, const
            (access(mark.data, F_OK) == 0 || errno == EACCES);
 }
 
+bool backup_might_be_of_other_node(const struct backup *backup, const char *path)
+{
+    char above[COSMOVISOR_PATH_MAX];
+    struct mark mark;
+    const struct mark_owner owner = backup_owner(backup, backup->folder);
+    backup_find_above(backup, above);
+    return strcmp(above, backup->folder) != 0 && marked_read(AT_FDCWD, path, &mark) &&
+           !marked_is_ours(AT_FDCWD, path, &owner);
+}
+
 /* --- names --- */
 
 void backup_format_dated_name(const char *begin, time_t now, char name[BACKUP_NAME_MAX])

@@ -40,6 +40,11 @@ struct mark_owner backup_owner(const struct backup *backup, const char *path);
 /* Returns whether a backup belongs to a different node that exists, or to a different user. */
 bool backup_belongs_to_other_node(const struct backup *backup, int folder, const char *name);
 
+/* Returns whether the backup at `path` is in a process.backup_dir that others can share, and was
+ * made for a different data folder. If that does not exist here, the backup is from a different
+ * host or container, or from before this home was moved: only a person can tell. */
+bool backup_might_be_of_other_node(const struct backup *backup, const char *path);
+
 /* Writes a name that consists of the prefix `begin` and the time in UTC. */
 void backup_format_dated_name(const char *begin, time_t now, char name[BACKUP_NAME_MAX]);
 

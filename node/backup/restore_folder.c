@@ -18,6 +18,7 @@
 #include "node/base/file.h"
 #include "node/base/marked.h"
 #include "node/backup/folder.h"
+#include "node/backup/linked_program.h"
 #include "node/home/places.h"
 #include "node/backup/tree.h"
 #include "node/backup/tree_compare.h"
@@ -271,7 +272,8 @@ static bool copy_to_staging(const struct restore_plan *plan, const struct plan_f
     struct tree_copy copy = describe_copy(plan, folder, from, to);
     copy.is_tight = saving != SAVING_NONE;
     copy.shares_all = saving == SAVING_LINKS;
-    if (to < 0 || tree_copy(&copy, fault))
+    if (to < 0 || (tree_copy(&copy, fault) &&
+                   (!folder->is_version || linked_program_put_back(staged, folder->live, fault))))
         return to >= 0;
     DIR *LISTED list = disk_list(to);
     for (const char *name; (name = disk_next(list)) != NULL;)
@@ -281,11 +283,14 @@ static bool copy_to_staging(const struct restore_plan *plan, const struct plan_f
 }
 
 /* Returns whether the saved files can be renamed into place instead of copied, which destroys the
- * backup. That is never done with a version's files or a different node's backup. */
+ * backup. That is never done with a version's files or a different node's backup, and only with
+ * --force if it is not known whose the backup is. */
 static bool can_move_out_of_backup(const struct restore_plan *plan,
                                    const struct plan_folder *folder)
 {
-    return !folder->is_version && !plan->is_foreign &&
+    bool is_doubtful = !plan->request->is_rollback && !plan->request->is_forced &&
+                       backup_might_be_of_other_node(plan->backup, plan->source);
+    return !folder->is_version && !plan->is_foreign && !is_doubtful &&
            place_is_same_mount(folder->source, folder->live) &&
            faccessat(AT_FDCWD, folder->source, W_OK | X_OK, AT_EACCESS) == 0;
 }

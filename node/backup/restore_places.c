@@ -7,6 +7,7 @@
 #include "node/backup/restore_plan.h"
 
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -113,7 +114,7 @@ static bool find_previous_place(const struct restore_plan *plan, struct place_ou
 
 /* Checks a part that is outside of data/ now and that the backup lacks. Fails if it is db_dir and
  * the backup predates that setting, since the node would find old data next to new databases;
- * --force or --settings passes. cosmovisor's backups never hold db_dir, and pass too. */
+ * --force or --settings passes. */
 static bool check_db_dir_is_saved(const struct restore_plan *plan,
                                   const struct place_outside *place, struct fault *fault)
 {
@@ -125,6 +126,39 @@ static bool check_db_dir_is_saved(const struct restore_plan *plan,
                "db_dir is %.150s now, and the backup has those databases in the data; pass --settings to "
                "restore that setting too, or --force to leave them as they are",
                place->path);
+}
+
+/* --- copies that stagger has not made --- */
+
+/* Returns whether the backup's entry `name` is a link to something that is not in the backup. */
+static bool has_only_link(const struct restore_plan *plan, const char *name)
+{
+    char path[PATH_MAX + NAME_MAX + 2], target[PATH_MAX], root[PATH_MAX];
+    snprintf(path, sizeof path, "%s/%s", plan->source, name);
+    return disk_link(AT_FDCWD, path, target, sizeof target) &&
+           !(realpath(path, target) && realpath(plan->source, root) &&
+             place_is_within(target, root));
+}
+
+/* Checks a part that the backup lacks. A plain copy of data/, such as cosmovisor's, has none of the
+ * databases that lie elsewhere, so they would stay newer than the others. --force passes. */
+static bool check_plain_copy_is_whole(const struct restore_plan *plan,
+                                      const struct place_outside *place, bool is_outside,
+                                      struct fault *fault)
+{
+    static const char advice[] =
+        "name a different backup, or pass --force to restore only the rest";
+    if (plan->is_marked || plan->request->is_forced || plan->request->is_rollback)
+        return true;
+    if (is_outside && strcmp(place->name, "db_dir") == 0)
+        return fault_set(fault, "the backup lacks the databases in db_dir, %.150s; %s", place->path,
+                         advice);
+    if (fnmatch(LINKED "*.db", place->name, 0) != 0)
+        return true;
+    const char *name = place->name + strlen(LINKED);
+    return !has_only_link(plan, name) ||
+           fault_set(fault, "the backup has only a link to %s, and not that database; %s", name,
+                     advice);
 }
 
 /* --- all parts --- */
@@ -176,7 +210,8 @@ bool plan_find_places(struct restore_plan *plan, struct fault *fault)
         struct place_outside *place = &plan->places[plan->place_count];
         bool is_outside = place_outside(plan->backup->tree.home, plan->backup->data, i, place);
         if (!find_part(plan, place->name, source)) {
-            if (is_outside && !check_db_dir_is_saved(plan, place, fault))
+            if ((is_outside && !check_db_dir_is_saved(plan, place, fault)) ||
+                !check_plain_copy_is_whole(plan, place, is_outside, fault))
                 return false;
         } else if (!is_restored_with_data(plan, place, is_outside)) {
             if (!find_place(plan, place, is_outside, fault))

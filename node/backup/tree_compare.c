@@ -7,12 +7,15 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/rights.h"
 #include "node/backup/tree.h"
+#include "node/home/places.h"
 
 #define DEPTH_MAX 32
 #define BUFFER_BYTES 32768
@@ -63,6 +66,7 @@ static bool walk_folder(struct walk *walk, int folder, int depth)
     DIR *LISTED list = disk_list(folder);
     for (const char *name; (name = disk_next(list)) != NULL;) {
         bool counts = !tree_is_foreign(name) &&
+                      strncmp(name, TREE_SAVED_LINK, strlen(TREE_SAVED_LINK)) != 0 &&
                       (depth > 0 || tree_takes(walk->part->without, walk->part->only, name));
         if (counts && !walk_entry(walk, folder, name, depth))
             return false;
@@ -78,6 +82,61 @@ static bool visit_files_recursively(const struct tree_part *part,
     int OPENED top = disk_folder(part->path, NULL);
     struct walk walk = {.part = part, .visit = visit, .owner = owner, .top = top};
     return top < 0 || walk_folder(&walk, top, 0);
+}
+
+struct path_visit {
+    bool (*visit)(void *owner, const char *path);
+    void *owner;
+};
+
+static bool visit_path(void *owner, const struct entry *entry)
+{
+    const struct path_visit *paths = owner;
+    return paths->visit(paths->owner, entry->path);
+}
+
+bool tree_visit_paths(const struct tree_part *part, bool (*visit)(void *owner, const char *path),
+                      void *owner)
+{
+    return visit_files_recursively(part, visit_path, &(struct path_visit){visit, owner});
+}
+
+/* --- linked programs --- */
+
+/* Keys, settings and logs are no part of a version, even if its folder has a link to them. */
+int tree_open_linked_program(const char *folder, const char *path)
+{
+    char link[2 * PATH_MAX], target[PATH_MAX], root[PATH_MAX];
+    struct stat about;
+    snprintf(link, sizeof link, "%s/%s", folder, path);
+    if (!disk_link(AT_FDCWD, link, target, sizeof target) || !realpath(link, target) ||
+        !realpath(folder, root) || place_is_within(target, root) || stat(target, &about) != 0 ||
+        !S_ISREG(about.st_mode) ||
+        !((about.st_mode & S_IXUSR) || strstr(strrchr(target, '/'), ".so")))
+        return -1;
+    int file = open(target, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (file < 0 || rights_may_copy(-1, file))
+        return file;
+    disk_close(&file);
+    return -1;
+}
+
+struct version_visit {
+    const char *folder;
+    bool (*visit)(void *owner, const struct entry *entry);
+    void *owner;
+};
+
+/* Passes an entry on to the visit at `owner`, with the facts of the file itself if it is a linked
+ * program. */
+static bool visit_behind_link(void *owner, const struct entry *entry)
+{
+    const struct version_visit *version = owner;
+    struct entry behind = *entry;
+    int OPENED file = tree_open_linked_program(version->folder, entry->path);
+    bool is_linked = file >= 0 && statx(file, "", AT_EMPTY_PATH, STATX_BASIC_STATS | STATX_BTIME,
+                                        &behind.about) == 0;
+    return version->visit(version->owner, is_linked ? &behind : entry);
 }
 
 /* --- fingerprints --- */
@@ -107,9 +166,17 @@ uint64_t tree_fingerprint(const struct tree_part *part)
     return sum;
 }
 
+uint64_t tree_fingerprint_version(const struct tree_part *part)
+{
+    uint64_t sum = 0;
+    struct version_visit version = {part->path, add_to_fingerprint, &sum};
+    (void)visit_files_recursively(part, visit_behind_link, &version);
+    return sum;
+}
+
 /* --- comparing --- */
 
-static bool have_same_bytes(int one, int other)
+bool tree_have_same_bytes(int one, int other)
 {
     char ours[BUFFER_BYTES], theirs[BUFFER_BYTES];
     for (;;) {
@@ -132,7 +199,7 @@ static bool is_same_in_other(void *owner, const struct entry *entry)
                strcmp(our_target, their_target) == 0;
     int OPENED ours = openat(entry->top, entry->path, flags);
     int OPENED theirs = openat(other, entry->path, flags);
-    return ours >= 0 && theirs >= 0 && have_same_bytes(ours, theirs);
+    return ours >= 0 && theirs >= 0 && tree_have_same_bytes(ours, theirs);
 }
 
 /* Returns whether the open folder at `owner` has an entry with the same path. */
@@ -141,13 +208,31 @@ static bool exists_in_other(void *owner, const struct entry *entry)
     return faccessat(*(const int *)owner, entry->path, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
+struct version_and_copy {
+    const char *folder;
+    int copy;
+};
+
+/* Returns whether the copy has the same entry, or a file with the bytes of this linked program. */
+static bool is_same_in_copy(void *owner, const struct entry *entry)
+{
+    struct version_and_copy *both = owner;
+    if (is_same_in_other(&both->copy, entry))
+        return true;
+    int OPENED linked = tree_open_linked_program(both->folder, entry->path);
+    int OPENED saved =
+        openat(both->copy, entry->path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    return linked >= 0 && saved >= 0 && tree_have_same_bytes(linked, saved);
+}
+
 bool tree_equals(const struct tree_part *part, const char *other)
 {
     const struct tree_part second = {other, part->without, part->only};
     int OPENED ours = disk_folder(part->path, NULL);
     int OPENED theirs = disk_folder(other, NULL);
     return ours >= 0 && theirs >= 0 && visit_files_recursively(&second, exists_in_other, &ours) &&
-           visit_files_recursively(part, is_same_in_other, &theirs);
+           visit_files_recursively(part, is_same_in_copy,
+                                   &(struct version_and_copy){part->path, theirs});
 }
 
 /* Returns whether the entry is in a folder named "cache", or is the same in the open folder at
@@ -221,6 +306,14 @@ bool tree_has_changed_since(const struct tree_part *part, struct timespec moment
     int OPENED original = source ? disk_folder(source, NULL) : -1;
     struct change_search search = {moment, original};
     return !visit_files_recursively(part, is_unchanged, &search);
+}
+
+bool tree_has_version_changed_since(const struct tree_part *part, struct timespec moment)
+{
+    struct change_search search = {moment, -1};
+    struct version_visit version = {part->path, is_unchanged, &search};
+    return tree_has_changed_since(part, moment, NULL) ||
+           !visit_files_recursively(part, visit_behind_link, &version);
 }
 
 bool tree_entry_has_changed_since(const char *folder, const char *name, struct timespec moment,

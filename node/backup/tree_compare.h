@@ -1,10 +1,14 @@
-/* Reads whole folders: whether they have changed, whether two are the same, and how much room they take. No link is followed. */
+/* Reads whole folders: whether they have changed, whether two are the same, and how much room they take. No link is followed,
+ * except by the functions for versions. */
 #ifndef STAGGER_NODE_BACKUP_TREE_COMPARE_H
 #define STAGGER_NODE_BACKUP_TREE_COMPARE_H
 
 #include <stdbool.h>
 #include <stdint.h>
 #include <time.h>
+
+/* Begins the names under which a version's copy keeps its links (linked_program.h). They never count. */
+#define TREE_SAVED_LINK ".stagger-link-"
 
 /* A folder, and which names at its top count (tree_takes()). */
 struct tree_part {
@@ -16,8 +20,23 @@ struct tree_part {
  * missing. */
 uint64_t tree_fingerprint(const struct tree_part *part);
 
-/* Returns whether the folder `other` holds the same files as `part`, with the same bytes, and no
- * others. */
+/* Returns the same for a version's folder, in which a linked program counts as the file itself. */
+uint64_t tree_fingerprint_version(const struct tree_part *part);
+
+/* Opens the file behind the link FOLDER/PATH if it is a linked program: an executable or a library
+ * outside of the folder, which this thread's user is allowed to copy. Returns -1 otherwise. */
+int tree_open_linked_program(const char *folder, const char *path);
+
+/* Calls visit() with the path of each file and link within the folder, until it returns false.
+ * Returns whether it never has. */
+bool tree_visit_paths(const struct tree_part *part, bool (*visit)(void *owner, const char *path),
+                      void *owner);
+
+/* Returns whether two open files have the same bytes. */
+bool tree_have_same_bytes(int one, int other);
+
+/* Returns whether the copy `other` holds the same files as the version's folder `part`, with the
+ * same bytes, and no others. A linked program equals a file with its bytes. */
 bool tree_equals(const struct tree_part *part, const char *other);
 
 /* Returns whether the folder `other` holds each file of `part` with the same bytes, except for
@@ -33,6 +52,10 @@ uint64_t tree_freed_bytes(const struct tree_part *part);
  * not count either. */
 bool tree_has_changed_since(const struct tree_part *part, struct timespec moment,
                             const char *source);
+
+/* Returns whether a file or link in a version's folder, or a linked program, was written or created
+ * after that moment. */
+bool tree_has_version_changed_since(const struct tree_part *part, struct timespec moment);
 
 /* Returns whether the entry `name` of a folder, or a file below it, was written or created after
  * that moment. `source` is as in tree_has_changed_since(). */

@@ -11,6 +11,7 @@
 #include "node/base/disk.h"
 #include "node/base/marked.h"
 #include "node/home/upgrade_info.h"
+#include "node/backup/linked_program.h"
 #include "node/backup/tree.h"
 #include "node/backup/tree_compare.h"
 
@@ -55,7 +56,7 @@ static bool differs_from_copy(const struct cosmovisor *tree, const char *version
     char folder[COSMOVISOR_PATH_MAX];
     return version_find_folder(tree, version, folder) &&
            tree_fingerprint(&(struct tree_part){copy, version_left_out, NULL}) !=
-               tree_fingerprint(&(struct tree_part){folder, version_left_out, NULL});
+               tree_fingerprint_version(&(struct tree_part){folder, version_left_out, NULL});
 }
 
 bool version_is_patched(const struct cosmovisor *tree, const char *version)
@@ -73,8 +74,8 @@ bool version_has_run(const struct cosmovisor *tree, int64_t least_ms)
     if (stat(path, &lock) != 0 || (time(NULL) - lock.st_mtime) * 1000 < least_ms)
         return false;
     snprintf(path, sizeof path, "%s/cosmovisor/current", tree->home);
-    return !tree_has_changed_since(&(struct tree_part){path, version_left_out, NULL}, lock.st_mtim,
-                                   NULL);
+    return !tree_has_version_changed_since(&(struct tree_part){path, version_left_out, NULL},
+                                           lock.st_mtim);
 }
 
 /* Copies a version's folder into the subfolder FILES of the open folder `part`. */
@@ -91,7 +92,9 @@ static bool copy_files(const struct backup *backup, const char *folder, int part
                                    .progress = backup->progress,
                                    .owner = backup->owner,
                                    .is_exact = true};
-    return to >= 0 && tree_copy(&copy, fault) && (fsync(part) == 0 || disk_fault(FILES, fault));
+    return to >= 0 && tree_copy(&copy, fault) &&
+           linked_program_save(&(struct tree_part){folder, version_left_out, NULL}, to, fault) &&
+           (fsync(part) == 0 || disk_fault(FILES, fault));
 }
 
 /* Copies the current version's folder to running.part in the open folder `store`. Fails if the
@@ -104,10 +107,10 @@ static bool build_copy(const struct backup *backup, int store, const char *root,
         !version_find_folder(&backup->tree, version, folder))
         return false;
     const struct tree_part source = {folder, version_left_out, NULL};
-    uint64_t before = tree_fingerprint(&source);
+    uint64_t before = tree_fingerprint_version(&source);
     int OPENED part = marked_create(store, COPY_PART, version, root, fault);
     return part >= 0 && copy_files(backup, folder, part, fault) &&
-           (tree_fingerprint(&source) == before ||
+           (tree_fingerprint_version(&source) == before ||
             fault_set(fault, "%.250s has changed while it was copied", folder));
 }
 

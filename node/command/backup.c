@@ -173,15 +173,33 @@ static bool check_databases(const struct backup *backup, const char *name, struc
                      name);
 }
 
+/* Drops the backups that might be a different node's from the list, and returns how many are left. */
+static size_t drop_doubtful_backups(const struct backup *backup, char (*names)[BACKUP_NAME_MAX],
+                                    size_t count)
+{
+    char path[PATH_MAX];
+    size_t kept = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (backup_find(backup, names[i], path, NULL) &&
+            backup_might_be_of_other_node(backup, path))
+            print_line(stdout,
+                       "%s is skipped: it was made for a data folder that does not exist here",
+                       names[i]);
+        else
+            memmove(names[kept++], names[i], BACKUP_NAME_MAX);
+    }
+    return kept;
+}
+
 /* The data of a node that was stuck are only taken if there are no others. */
 static bool find_latest(const struct backup *backup, char name[BACKUP_NAME_MAX],
                         struct fault *fault)
 {
     char(*names)[BACKUP_NAME_MAX];
-    size_t count;
-    if (!backup_list(backup, &names, &count, fault))
+    size_t listed;
+    if (!backup_list(backup, &names, &listed, fault))
         return false;
-    size_t good = count;
+    size_t count = drop_doubtful_backups(backup, names, listed), good = count;
     while (good > 0 && describe_backup(backup, names[good - 1]).node.health == BACKUP_STUCK)
         good--;
     for (size_t i = good; good > 0 && i < count; i++)
@@ -189,6 +207,11 @@ static bool find_latest(const struct backup *backup, char name[BACKUP_NAME_MAX],
     if (count > 0)
         memcpy(name, names[(good > 0 ? good : count) - 1], BACKUP_NAME_MAX);
     free(names);
+    if (count == 0 && listed > 0)
+        return fault_set(fault,
+                         "no backup in %.200s is known to be this node's; if its home has moved, "
+                         "name the backup",
+                         backup->folder);
     return count > 0 || fault_set(fault, "there are no backups in %.250s", backup->folder);
 }
 
@@ -309,7 +332,7 @@ static const struct command_option options[] = {
     {"settings", NULL,
      "restore config/*.toml too, except for the signer, halt-height and mempool size",
      .at = offsetof(struct wishes, settings), .only = FOR_RESTORE},
-    {"force", NULL, "restore even a backup of a different node, or one from before db_dir was set",
+    {"force", NULL, "restore even a backup of a different node, or one that lacks a database",
      .at = offsetof(struct wishes, force), .only = FOR_RESTORE},
     {0}};
 

@@ -162,6 +162,30 @@ class Layouts(Case):
         self.succeed("restore", NAME, "--settings")
         self.assert_data("old")
 
+    def test_a_plain_copy_that_lacks_a_database(self):
+        for layout, pattern in (({"database": "link"}, "only a link to application.db"), ({"db_dir": "outside"}, "lacks the databases in db_dir")):
+            with self.subTest(layout):
+                host = self.make_host(**layout)
+                shutil.copytree(host.data, host.home / NAME, symlinks=True)
+                host.write_files("new")
+                self.refuse(f"{pattern}.*--force", "restore", NAME)
+                self.succeed("restore", NAME, "--force")
+
+    def test_a_backup_of_a_data_folder_that_does_not_exist_here(self):
+        """In a shared folder it can be a different container's. In the home it is from before a move."""
+        host = self.make_host(has_neighbour=True)
+        self.succeed("make", NAME)
+        (host.backup_dir / NAME / ".stagger").write_text("genesis\n/container/data")
+        host.write_files("new")
+        self.refuse("is skipped(.|\n)*name the backup|name the backup(.|\n)*is skipped", "restore", "latest")
+        host.leave_room(host.root / "main", 4 * MIB)
+        self.succeed("restore", NAME)
+        self.assert_data("old")
+        self.assertTrue((host.backup_dir / NAME).exists())
+        host.backup_dir = None
+        (host.root / "main" / "backups" / NAME).rename(host.home / NAME)
+        self.succeed("restore", "latest")
+
     def test_a_different_node_is_left_alone(self):
         """Its backup has a link to its database, and says where its contracts are. Neither may be written to, nor the backup used up."""
         other = self.make_host(database="link", wasm=True)
@@ -257,6 +281,15 @@ class Room(Case):
         self.assertRegex(self.roll_back(), "^ended restore ok")
         self.assertEqual(host.read_view(), host.views["old"])
 
+    def test_a_full_disk_keeps_the_backup_of_an_upgrade_that_has_not_succeeded(self):
+        host = self.fail_upgrade()
+        (host.home / "stagger.pid").write_text(" ")
+        host.leave_room(host.root / "main", 0)
+        with host.start_agent() as agent:
+            agent.say("trial no\nunproven yes")
+            self.assertIn("the latest backup stays", agent.ask("supervise", "note"))
+        self.assertTrue((host.home / self.backup).exists())
+
     def test_an_agent_reserves_room_for_backups_that_it_has_not_made(self):
         host = self.make_host(data="link")
         shutil.copytree(host.data, host.data.resolve().parent / "data-backup-2026-1-1")
@@ -289,6 +322,60 @@ class Room(Case):
             agent.ask("aim v2", "aimed")
             for step in ("stop", "reinit", "start", "restore"):
                 self.assertRegex(agent.step(step), f"^ended {step} ok")
+
+
+class VersionCopy(Case):
+    def link_binary(self):
+        """Moves the first version's binary out of the tree, has the agent copy that version, and returns the link and its target."""
+        host = self.make_host()
+        link, target = host.tree / "genesis" / "bin" / "noded", host.home / "noded"
+        link.rename(target)
+        link.symlink_to("../../../noded")
+        host.run_until_version_is_copied()
+        return link, target
+
+    def test_a_binary_that_was_replaced_behind_a_link_returns(self):
+        for version in ("", "v2"):
+            with self.subTest(version):
+                link, target = self.link_binary()
+                good = target.read_text()
+                target.write_text("#!/bin/sh\nexec sleep 601\n")
+                with self.host.start_agent() as agent:
+                    agent.ask(f"aim {version}", "aimed")
+                    self.assertIn("the data before it are in", agent.step("reinit"))
+                self.assertRegex(self.roll_back(), "^ended restore ok")
+                self.assertEqual((link.is_symlink(), link.read_text(), os.listdir(link.parent)), (False, good, ["noded"]))
+                self.assertIn("601", target.read_text())
+
+    def test_a_link_to_an_unchanged_binary_stays(self):
+        link, _ = self.link_binary()
+        with self.host.start_agent() as agent:
+            self.assertNotIn("the data before it", agent.step("reinit"))
+        self.host.install_v2()
+        self.host.write_files("new")
+        self.assertRegex(self.roll_back(), "^ended restore ok .*the files of genesis are as they were")
+        self.assertEqual((os.readlink(link), os.listdir(link.parent)), ("../../../noded", ["noded"]))
+
+    def test_a_patch_replaces_the_copy_only_when_the_node_is_in_sync(self):
+        """The node's start is dated back. Every file would be newer than that, so the patch removes them all."""
+        for is_in_sync in (False, True):
+            with self.subTest(is_in_sync):
+                host = self.make_host()
+                host.run_until_version_is_copied()
+                saved, lock = host.tree / STORE / "running" / "folder" / "library.so", host.home / "stagger.pid"
+                with host.start_agent() as agent:
+                    agent.start_node()
+                    wait_for(lambda lock=lock: Path(f"/proc/{lock.read_text().split()[1]}/comm").read_text() == "sleep\n", "the script has run")
+                    for name in ("library.so", "bin/noded"):
+                        (host.tree / "genesis" / name).unlink()
+                    os.utime(lock, (time.time() - 120,) * 2)
+                    wait_for((host.home / ".stagger-reserve").exists, "room is reserved")
+                    agent.ask("state", "state")
+                    (host.home / ".stagger-reserve").unlink()
+                    agent.say(f"synced {'yes' if is_in_sync else 'no'}\ntrial no\nsupervise")
+                    wait_for((host.home / ".stagger-reserve").exists, "the upkeep has begun")
+                host.end_node()
+                self.assertEqual(saved.exists(), not is_in_sync)
 
 
 class Interrupted(Case):
