@@ -173,15 +173,26 @@ static bool check_databases(const struct backup *backup, const char *name, struc
                      name);
 }
 
-/* Drops the backups that might be a different node's from the list, and returns how many are left. */
+static bool is_doubtful(const struct backup *backup, const char *name)
+{
+    char path[PATH_MAX];
+    return backup_find(backup, name, path, NULL) && backup_might_be_of_other_node(backup, path);
+}
+
+/* Drops the backups that might be a different node's from the list, and returns how many are left.
+ * If there are only such backups they stay, as that is how it looks after the home has moved. */
 static size_t drop_doubtful_backups(const struct backup *backup, char (*names)[BACKUP_NAME_MAX],
                                     size_t count)
 {
-    char path[PATH_MAX];
-    size_t kept = 0;
+    size_t doubtful = 0, kept = 0;
+    for (size_t i = 0; i < count; i++)
+        doubtful += is_doubtful(backup, names[i]);
+    if (doubtful > 0 && doubtful == count) {
+        print_line(stdout, "the backups were made for a data folder that does not exist here");
+        return count;
+    }
     for (size_t i = 0; i < count; i++) {
-        if (backup_find(backup, names[i], path, NULL) &&
-            backup_might_be_of_other_node(backup, path))
+        if (is_doubtful(backup, names[i]))
             print_line(stdout,
                        "%s is skipped: it was made for a data folder that does not exist here",
                        names[i]);
@@ -207,11 +218,6 @@ static bool find_latest(const struct backup *backup, char name[BACKUP_NAME_MAX],
     if (count > 0)
         memcpy(name, names[(good > 0 ? good : count) - 1], BACKUP_NAME_MAX);
     free(names);
-    if (count == 0 && listed > 0)
-        return fault_set(fault,
-                         "no backup in %.200s is known to be this node's; if its home has moved, "
-                         "name the backup",
-                         backup->folder);
     return count > 0 || fault_set(fault, "there are no backups in %.250s", backup->folder);
 }
 
