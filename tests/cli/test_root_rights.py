@@ -184,7 +184,7 @@ class Case(unittest.TestCase):
         output = process.communicate(timeout=SECONDS_MAX)[0]
         return process.returncode, output
 
-    def run_until(self, pattern, *words):
+    def run_until(self, pattern, *words, end=signal.SIGTERM):
         """Ends a command that stays when it has printed the pattern."""
         process, lines = self.start(words), []
         signal.alarm(SECONDS_MAX)
@@ -193,7 +193,7 @@ class Case(unittest.TestCase):
             if re.search(pattern, line):
                 break
         signal.alarm(0)
-        process.terminate()
+        process.send_signal(end)
         lines.append(process.communicate(timeout=SECONDS_MAX)[0])
         return process.returncode, "".join(lines)
 
@@ -234,6 +234,8 @@ class HostileHome(Case):
         words = [*command.split(), *ARGUMENTS.get(command, [])]
         if command in STAYING:
             return self.run_until(r"exited|ended with|127\.0\.0\.1", *words)
+        if command == "host unpause":  # it waits a minute for an agent, unless it is interrupted
+            return self.run_until("cannot end yet", *words, end=signal.SIGINT)
         return self.run_stagger(*words)
 
     def find_leaks(self):
