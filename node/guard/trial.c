@@ -307,17 +307,6 @@ void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok)
 
 /* --- each second --- */
 
-/* Returns whether record.last_height, which the node has passed, was that of an upgrade, whoever has
- * installed it. A plan can also have been cancelled or skipped, and a halt-height removed in time. */
-static bool has_passed_upgrade(const struct agent *agent)
-{
-    const struct trial_record *record = &agent->guard.trial.record;
-    const char *home = place_home(agent->settings);
-    bool was_due = record->was_upgrade_due ||
-                   (home && upgrade_info_read_plan(home).height == record->last_height);
-    return was_due && !halt_settings_skip_height(agent->settings, record->last_height);
-}
-
 /* Sets record.last_height, and notes whether its upgrade has become due. `planned` is the height of
  * the plan that stands now. */
 static void set_upgrade_height(struct agent *agent, uint64_t height, uint64_t planned)
@@ -334,7 +323,7 @@ static void set_upgrade_height(struct agent *agent, uint64_t height, uint64_t pl
 
 /* Updates record.last_height, the height of the next upgrade, from which no rollback is possible.
  * It comes from a plan, voted or agreed, or the node's halt-height, and stays until the node is beyond it
- * with nothing on trial. From then on record.has_switched bars the way back. */
+ * with nothing on trial. */
 static void track_upgrade_height(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
@@ -350,10 +339,8 @@ static void track_upgrade_height(struct agent *agent)
     uint64_t unseen = find_unseen_upgrade(agent);
     if (unseen > 0)
         planned = unseen;
-    if (record->stage == TRIAL_NONE && height > 0 && own > height + 1) {
-        record->has_switched |= has_passed_upgrade(agent);
+    if (record->stage == TRIAL_NONE && own > height + 1)
         height = 0;
-    }
     if (agent->node.halted && (height == 0 || height > own + 1))
         height = own > 0 ? own : 1;
     else if (planned >= own && planned > 0 && !has_reached_upgrade(agent))

@@ -234,7 +234,8 @@ static enum coord_step_kind fail_plain_restart(void)
     return guard_begin_step(agent, STEP_RESTORE);
 }
 
-static void nothing_returns_over_an_upgrade_that_someone_else_installed(void **state)
+/* The operator's commands can install a version in any turn, and so must be able to undo that. */
+static void a_turn_after_an_upgrade_by_hand_can_be_undone(void **state)
 {
     (void)state;
     poll_at_height(UPGRADE - 10, UPGRADE);
@@ -244,7 +245,7 @@ static void nothing_returns_over_an_upgrade_that_someone_else_installed(void **s
     poll_at_height(UPGRADE, 0);
     poll_at_height(UPGRADE + 2, 0);
     assert_int_equal(record->last_height, 0);
-    assert_int_equal(fail_plain_restart(), STEP_START);
+    assert_int_equal(fail_plain_restart(), STEP_RESTORE);
 }
 
 static void a_cancelled_plan_bars_no_return(void **state)
@@ -336,7 +337,7 @@ int main(void)
         TEST(a_version_that_was_given_up_does_not_lower_the_bar),
         TEST(an_outage_does_not_lower_the_bar),
         TEST(a_validator_with_regular_outages_keeps_a_good_version),
-        TEST(nothing_returns_over_an_upgrade_that_someone_else_installed),
+        TEST(a_turn_after_an_upgrade_by_hand_can_be_undone),
         TEST(a_cancelled_plan_bars_no_return),
         TEST(a_failed_installation_leads_not_back_over_the_height),
         TEST(the_operator_can_return_over_the_height),
