@@ -37,8 +37,9 @@ struct command {
     bool stale;          /* and what it will say is of the time before the step */
     enum runtime_health health;
     int64_t deadline_ms;
-    bool hurried; /* nobody waits for this step's end */
-    bool stopped; /* by the step before: there is nothing left to stop */
+    int first_pid; /* of the first node that has locked the databases after the start; 0: none */
+    bool hurried;  /* nobody waits for this step's end */
+    bool stopped;  /* by the step before: there is nothing left to stop */
     struct wake *wake;
 };
 
@@ -74,16 +75,26 @@ static void health_set(struct command *command, enum runtime_health health, cons
 static void health_ask(struct command *command);
 static void start(struct command *command);
 
-/* Returns whether a node holds the databases, which shows that it runs without any command. */
-static bool are_databases_locked(const struct command *command)
+/* Returns the pid of the node that holds the databases, or 0. That takes none of the commands. */
+static int find_node_pid(const struct command *command)
 {
     const char *home = place_home(command->settings);
-    return home && node_progress_has_locked_databases(home);
+    return home ? node_progress_find_lock_holder(home) : 0;
+}
+
+/* Returns whether the node that was started is still migrating. One that crashes and is restarted
+ * again and again looks busy too, but has a new pid. */
+static bool is_still_migrating(struct command *command)
+{
+    int pid = find_node_pid(command);
+    if (command->first_pid <= 0)
+        command->first_pid = pid;
+    return command->facts->is_migrating && pid > 0 && pid == command->first_pid;
 }
 
 static void on_health_start(struct command *command, bool ok, const char *text)
 {
-    if (command->facts->is_migrating) /* its budget limits the wait */
+    if (is_still_migrating(command))
         command->deadline_ms = zclock_mono() + timeout_ms(command);
     if (ok) {
         health_set(command, RUNTIME_UP, "the node runs");
@@ -148,6 +159,7 @@ static void on_started(void *driver, bool ok, const char *text)
         return;
     }
     command->doing = DOING_HEALTH;
+    command->first_pid = 0;
     command->deadline_ms = zclock_mono() + timeout_ms(command);
     health_set(command, RUNTIME_STARTING, "the node was started; waiting for command.health");
     health_ask(command);
@@ -183,7 +195,7 @@ static void on_given_up(void *driver, bool ok, const char *text)
 static void on_restored(void *driver, bool ok, const char *text)
 {
     struct command *command = driver;
-    if (are_databases_locked(command)) /* some scripts start the node themselves */
+    if (find_node_pid(command) > 0) /* some scripts start the node themselves */
         command->health = RUNTIME_UNKNOWN;
     if (ok || runtime_starts_anyway(command->runtime, text))
         start(command);
@@ -266,7 +278,7 @@ static void step(void *driver, const struct runtime_job *job)
     else if (job->step == STEP_START && command->health == RUNTIME_UP)
         look(command);
     else if (job->step == STEP_START && command->health == RUNTIME_UNKNOWN &&
-             are_databases_locked(command))
+             find_node_pid(command) > 0)
         end(command, true, "the node is already running: it holds its databases");
     else if (job->step == STEP_START || job->only_starts)
         start(command);

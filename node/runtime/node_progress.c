@@ -68,8 +68,7 @@ static int64_t find_data_mtime(const char *home)
                : 0;
 }
 
-/* Finds the node by the lock of one of its databases, which /proc/locks shows to every user. Returns 0 if none is held. */
-static int find_pid_by_lock(const char *home)
+int node_progress_find_lock_holder(const char *home)
 {
     char path[PATH_ROOM];
     struct stat about;
@@ -86,7 +85,7 @@ static int find_pid_by_lock(const char *home)
 
 bool node_progress_has_locked_databases(const char *home)
 {
-    return find_pid_by_lock(home) > 0;
+    return node_progress_find_lock_holder(home) > 0;
 }
 
 /* Returns the CPU ticks of the process that has locked the databases. It counts alone, since it might share its session with anything. */
@@ -94,7 +93,7 @@ static uint64_t read_lock_holder_ticks(const char *home)
 {
     char path[64];
     struct process_stat about;
-    snprintf(path, sizeof path, "/proc/%d/stat", home ? find_pid_by_lock(home) : 0);
+    snprintf(path, sizeof path, "/proc/%d/stat", home ? node_progress_find_lock_holder(home) : 0);
     return process_stat(path, &about) ? about.ticks : 0;
 }
 

@@ -88,11 +88,19 @@ class Commands(unittest.TestCase):
             self.assertEqual(world.called(), ["start"])
 
     def test_a_migration_can_outlast_the_timeout_for_health(self):
-        with World() as world:
-            health = world.script("health", f"test $(grep -c health '{world.calls}') -gt 3")
-            tool = world.commands(f"--command-health={health}", "--hooks-timeout=1s")
-            tool.say("migrates yes")
-            self.assertIn("ended start ok", tool.step("start"))
+        """The node looks busy in both cases. One that no longer holds its databases has crashed."""
+        for holds, ending in ((True, "ok"), (False, "failed")):
+            with self.subTest(holds=holds), World() as world:
+                (world.home / "data/state.db").mkdir(parents=True)
+                world.agent.chmod(0o700)
+                health = world.script("health", f"test $(grep -c health '{world.calls}') -gt 5")
+                tool = world.commands(f"--process-home={world.home}", f"--command-health={health}", "--hooks-timeout=2s")
+                tool.say("migrates yes")
+                self.assertIn("ended stop ok", tool.step("stop"))
+                tool.ask("step start", "changed starting")
+                with open(world.home / "data/state.db/LOCK", "w", encoding="ascii") as lock:
+                    fcntl.flock(lock, fcntl.LOCK_EX if holds else fcntl.LOCK_UN)
+                    self.assertIn(f"ended start {ending}", tool.until("ended"))
 
     def test_the_data_come_back(self):
         """Whatever the driver: the old version could not read what the new one has made of them. Another agent is asked to restore."""
