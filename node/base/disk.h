@@ -56,7 +56,7 @@ int disk_folder_at(int above, const char *path, struct fault *fault);
  * access(2). Sets errno if not. */
 bool disk_allows(const char *path, int mode);
 
-/* Returns when a file was last written, in ns, or 0 if there is none. */
+/* Returns when a file was last written, in ns, or 0 if it does not exist. */
 int64_t disk_read_mtime_ns(const char *path);
 
 /* Returns whether both paths refer to the same file or folder. */

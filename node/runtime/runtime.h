@@ -284,7 +284,7 @@ __attribute__((format(printf, 2, 3))) void runtime_note(struct runtime *runtime,
                                                         ...);
 
 /* A driver calls one of the next two functions just before it starts the node (node/runtime/start_gate.h). The question at the beginning of
- * a step is not enough: a maintenance can begin meanwhile, and the operator's commands can replace the signing state.
+ * a step is not enough: a maintenance can begin during it, and the operator's commands can replace the signing state.
  *
  * This one is for a driver that also starts the node between steps, and handles a refusal itself. */
 #define RUNTIME_NOT_STARTED "it is not started: "

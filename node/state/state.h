@@ -189,7 +189,7 @@ struct agent_node {
     bool held;
     struct wake *wake;
     uint64_t early_blocks; /* blocks for which its start is delayed; 0: no delay */
-    struct {               /* the latest count of those, also after the delay has run out */
+    struct {               /* the latest count of those, even after the delay has run out */
         uint64_t blocks;
         int64_t since_ms; /* zclock_mono() */
     } early_wait;

@@ -104,7 +104,7 @@ bool status_has_node_just_signed(const struct agent *agent)
     int64_t since_ms = started_ms > 0 ? agent_now().ms - (zclock_mono() - started_ms) : 0;
     struct height h = view_head(view);
     for (uint32_t i = 0; i < LEAST_BLOCKS && h.n > 1; i++, h.n--) {
-        /* A block carries the signatures for the one before it. */
+        /* A block carries the signatures for the previous block. */
         const struct view_pulse *before = view_pulse(view, height_before(h, 1));
         if (before && before->time.ms >= since_ms && turns_sign(view, agent->core.self, h) == '1')
             return true;

@@ -174,7 +174,7 @@ static bool is_start_delayed(void)
     return facts.is_too_early;
 }
 
-/* One start asks several times, and without chain.others no block is seen meanwhile. */
+/* One start asks several times, and without chain.others no block is seen in between. */
 static void assert_delay_runs_out_once(void)
 {
     assert_true(is_start_delayed());

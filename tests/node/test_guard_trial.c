@@ -252,7 +252,7 @@ static void a_cancelled_plan_bars_no_return(void **state)
 {
     (void)state;
     poll_at_height(UPGRADE - 10, UPGRADE);
-    poll_at_height(UPGRADE + 2, 0); /* the agent has not run meanwhile */
+    poll_at_height(UPGRADE + 2, 0); /* the agent has not run in between */
     assert_int_equal(fail_plain_restart(), STEP_RESTORE);
 }
 

@@ -263,7 +263,7 @@ static void test_commands_that_sign(void **state)
     (void)state;
 }
 
-/* The agent's loop stands still while it waits for a signer, so the wait must feed systemd's
+/* The agent's loop is blocked while it waits for a signer, so the wait must feed systemd's
  * watchdog. */
 static void test_waiting_feeds_the_watchdog(void **state)
 {

@@ -697,7 +697,7 @@ class Death(unittest.TestCase):
         self.assertGreater(points, 30)
         with ThreadPoolExecutor(AT_ONCE) as pool:
             ends = list(pool.map(self.at_point, range(1, points + 1)))
-        # A thread saves the version meanwhile, so a run can have a few calls fewer. None outlives its point.
+        # A thread saves the version at the same time, so a run can have a few calls fewer. None outlives its point.
         self.assertEqual([point for point, calls in enumerate(ends, 1) if calls is not None and calls >= point], [])
         self.assertGreater(ends.count(None), 30)
 
