@@ -342,6 +342,12 @@ struct feed_validator __wrap_feed_validator(const struct feed *feed, uint32_t va
     return (struct feed_validator){.member = world_in_set(&world, validator)};
 }
 
+enum runtime_health runtime_health(const struct runtime *r)
+{
+    (void)r;
+    return RUNTIME_UNKNOWN;
+}
+
 bool runtime_sees_node(const struct runtime *r)
 {
     (void)r;
