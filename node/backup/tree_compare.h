@@ -23,7 +23,7 @@ uint64_t tree_fingerprint(const struct tree_part *part);
 /* Returns the same for a version's folder, in which a linked program counts as the file itself. */
 uint64_t tree_fingerprint_version(const struct tree_part *part);
 
-/* Opens the file behind the link FOLDER/PATH if it is a linked program: an executable or a library
+/* Opens the target of the link FOLDER/PATH if it is a linked program: an executable or a library
  * outside of the folder, which this thread's user is allowed to copy. Returns -1 otherwise. */
 int tree_open_linked_program(const char *folder, const char *path);
 
