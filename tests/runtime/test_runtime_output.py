@@ -13,6 +13,7 @@ from tests.support.runtime_case import Home, wait_for
 MIB = 1 << 20
 LIMIT = 128 * MIB
 # Writes numbered lines of 1 MiB. After each burst it waits until the file is within the limit. At the end it notes the largest size.
+# That goes into a file of its own, because a log that is copied and emptied loses what is written between the two.
 NODE = """#!{python}
 import os, time
 largest = 0
@@ -23,15 +24,10 @@ for burst in range({bursts}):
         largest = max(largest, os.fstat(1).st_size)
     while os.fstat(1).st_size > {limit}:
         time.sleep(0.01)
-os.write(1, b"largest %d\\n" % largest)
+with open({report!r}, "w") as report:
+    report.write("%d\\n" % largest)
 time.sleep(600)
 """
-
-
-def read_end(path):
-    with open(path, "rb") as file:
-        file.seek(max(os.fstat(file.fileno()).st_size - 100, 0))
-        return file.read().split()
 
 
 class Case(unittest.TestCase):
@@ -41,16 +37,15 @@ class Case(unittest.TestCase):
             if not os.access(folder, os.W_OK) or (disk := os.statvfs(folder)).f_bavail * disk.f_frsize < 8 * LIMIT:
                 continue
             with self.subTest(folder), mock.patch("tempfile.tempdir", folder), Home() as home:
-                binary, log = home.tree / "genesis" / "bin" / "noded", home.agent / "node.log"
+                binary, report = home.tree / "genesis" / "bin" / "noded", home.agent / "largest"
                 binary.unlink()
-                binary.write_text(NODE.format(python=sys.executable, bursts=bursts, lines=lines, limit=LIMIT))
+                binary.write_text(NODE.format(python=sys.executable, bursts=bursts, lines=lines, limit=LIMIT, report=str(report)))
                 tool = home.node()
                 tool.ask("supervise", "changed up")
-                wait_for(lambda log=log: any(path.exists() and read_end(path)[-2:-1] == [b"largest"] for path in (log, log.with_suffix(".log.1"))),
-                         "the node has written everything")
+                wait_for(lambda report=report: report.exists() and report.read_text().endswith("\n"), "the node has written everything")
                 tool.quit()
                 self.assertLessEqual(sum(path.stat().st_size for path in home.agent.glob("node.log*")), LIMIT)
-                self.assertLessEqual(int((read_end(log) or read_end(log.with_suffix(".log.1")))[-1]), largest)
+                self.assertLessEqual(int(report.read_text()), largest)
 
 
 class Bursts(Case):
