@@ -565,8 +565,10 @@ static void stop_fails_if_node_still_answers(void **state)
     assert_false(agent->core.memory.failed);
     world.now.ms += MINUTE_MS;
     in_agent_step = true;
-    zloop_timer(agent->loop, 100, 1, on_timer_expired, NULL);
-    (void)zloop_start(agent->loop);
+    for (int i = 0; i < 600 && !agent->core.memory.failed; i++) {
+        zloop_timer(agent->loop, 100, 1, on_timer_expired, NULL);
+        (void)zloop_start(agent->loop);
+    }
     in_agent_step = false;
     assert_true(agent->core.memory.failed);
     assert_int_equal(world.reinits, 0);

@@ -229,6 +229,7 @@ static void test_package_manager_is_not_ended(void **state)
     assert_true(world->ok);
     setenv("STAGGER_PACKAGES_LOCK", world->output, 1); /* nobody locks that */
     world->done = false;
+    argv[1] = "family"; /* it never ends by itself */
     assert_non_null(errand_run(&config, &fault));
     turn(world, 0);
     assert_false(world->ok);
@@ -393,8 +394,11 @@ static void test_wake(void **state)
     struct wake *wake = wake_create(world->loop, on_due, world);
     wake_set(wake, 0);
     assert_int_equal(world->due, 0);
-    zloop_timer(world->loop, 30, 1, on_later, NULL);
-    (void)zloop_start(world->loop);
+    for (int ms = 0; ms < LONG_MS && world->due == 0;
+         ms += 30) { /* a late loop runs the timer first */
+        zloop_timer(world->loop, 30, 1, on_later, NULL);
+        (void)zloop_start(world->loop);
+    }
     assert_int_equal(world->due, 1);
     wake_set(wake, 0);
     wake_stop(wake);

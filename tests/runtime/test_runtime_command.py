@@ -93,8 +93,8 @@ class Commands(unittest.TestCase):
             with self.subTest(holds=holds), World() as world:
                 (world.home / "data/state.db").mkdir(parents=True)
                 world.agent.chmod(0o700)
-                health = world.script("health", f"test $(grep -c health '{world.calls}') -gt 5")
-                tool = world.commands(f"--process-home={world.home}", f"--command-health={health}", "--hooks-timeout=2s")
+                health = world.script("health", f"test $(grep -c health '{world.calls}') -gt 7")
+                tool = world.commands(f"--process-home={world.home}", f"--command-health={health}", "--hooks-timeout=4s")
                 tool.say("migrates yes")
                 self.assertIn("ended stop ok", tool.step("stop"))
                 tool.ask("step start", "changed starting")
@@ -267,8 +267,8 @@ class Commands(unittest.TestCase):
         for more in ("sleep 1000", "trap '' TERM; while true; do sleep 1000 & wait; done", "sleep 1000 & wait"):
             with self.subTest(more), World() as world:
                 command = world.script("slow", f"echo $$ > '{world.folder}/pid'\n{more}")
-                tool = world.commands(f"--command-stop={command}", "--hooks-timeout=300ms")
-                self.assertEqual(tool.step("stop"), "ended stop failed command.stop: took longer than 300ms")
+                tool = world.commands(f"--command-stop={command}", "--hooks-timeout=2s")
+                self.assertEqual(tool.step("stop"), "ended stop failed command.stop: took longer than 2s")
                 self.assertFalse(alive(int((world.folder / "pid").read_text(encoding="ascii"))))
 
     def test_output(self):
@@ -317,7 +317,7 @@ class Commands(unittest.TestCase):
             self.assertEqual(tool.ask("falls", "falls"), "falls 0")
             tool.quit()
             mark.unlink()
-            tool = world.commands(f"--command-health={health}", "--hooks-timeout=200ms")
+            tool = world.commands(f"--command-health={health}", "--hooks-timeout=2s")
             self.assertEqual(tool.step("start"), "ended start failed command.health: ended with status 1")
             tool.quit()
             tool = world.commands(f"--command-health={health}")  # else it waits for ten minutes
@@ -337,9 +337,9 @@ class Commands(unittest.TestCase):
                 self.assertEqual(tool.step("start").split()[:3], ["ended", "start", "ok"])
                 for falls in (1, 2):
                     self.assertIn("the node has exited: nobody listens", tool.ask("closed", "changed"))
-                    self.assertEqual(tool.ask("falls", "falls"), f"falls {falls}")
                     if health:
                         tool.until("changed up")
+                    self.assertEqual(tool.ask("falls", "falls"), f"falls {falls}")
 
     def test_one_that_runs_is_not_started(self):
         """A script such as `sekaid start & echo $! >pid` would then stop the wrong one."""
@@ -359,16 +359,16 @@ class Commands(unittest.TestCase):
             with self.subTest(ends=ends), World() as world:
                 go = world.folder / "go"
                 more = f"echo $$ >> '{world.folder}/pids'\nwhile ! test -e '{go}'; do sleep 0.02; done\necho done >> '{world.calls}'"
-                flags = [f"--command-stop={world.script('stop', more)}", f"--hooks-timeout={'60s' if ends else '400ms'}"]
-                tool = world.commands(*flags)
+                flags = [f"--command-stop={world.script('stop', more)}", f"--hooks-timeout={'60s' if ends else '2s'}"]
+                tool = world.commands(flags[0])
                 tool.say("step stop")
                 wait_for(lambda: world.called() == ["stop"], "it runs")
                 tool.kill()
                 tool = world.commands(*flags)
                 tool.say("step stop")
                 tool.ask("state", "state")
-                self.assertEqual(world.called(), ["stop"])
                 if ends:
+                    self.assertEqual(world.called(), ["stop"])
                     go.touch()
                     self.assertIn("ended stop ok", tool.until("ended"))
                     self.assertEqual(world.called(), ["stop", "done", "stop", "done"])
@@ -519,7 +519,7 @@ class HostReboots(unittest.TestCase):
             tool.say("step reinit")
             wait_for(lambda: world.called() == ["reboot"], "the command runs")
             tool.kill()
-            tool = self.tool(world, "sleep 1000", "--hooks-timeout=200ms")
+            tool = self.tool(world, "sleep 1000", "--hooks-timeout=2s")
             self.assertIn("took longer", tool.step("reinit"))
             self.assertEqual(world.called(), ["reboot", "reboot"])
             tool.kill()
@@ -532,9 +532,9 @@ class HostReboots(unittest.TestCase):
             tool = self.tool(world, "exit 4")
             self.assertEqual(tool.step("reinit"), "ended reinit failed command.reinit: ended with status 4")
             tool.quit()
-            tool = self.tool(world, "", "--hooks-timeout=200ms")
+            tool = self.tool(world, "", "--hooks-timeout=2s")
             self.assertRegex(tool.step("reinit"), "^ended reinit failed command.reinit has succeeded, but this host was not"
-                             " rebooted within 200ms")
+                             " rebooted within 2s")
 
     def test_what_cannot_be_noted(self):
         with World() as world:

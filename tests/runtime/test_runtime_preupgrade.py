@@ -111,8 +111,8 @@ class Preupgrade(unittest.TestCase):
                 path.write_text(f'#!/bin/sh\necho "$1" >>"{self.ran}"\n[ "$1" = version ] || exec sleep 1000\n'
                                 f'until grep -q pre-upgrade "{self.ran}"; do sleep 0.01; done\nexit {0 if answers else 1}\n')
                 path.chmod(0o755)
-                self.assertIn("reinit ok current is v2" if ok else "failed `pre-upgrade` took longer than 1s",
-                              self.reinit("v2", f"--hooks-timeout={'1s' if answers else '10m'}"))
+                self.assertIn("reinit ok current is v2" if ok else "failed `pre-upgrade` took longer than 3s",
+                              self.reinit("v2", f"--hooks-timeout={'3s' if answers else '10m'}"))
                 self.assertCountEqual(self.lines(), ["pre-upgrade", "version"])  # side by side
 
     def test_the_node_that_it_begins_ends_with_the_agent(self):

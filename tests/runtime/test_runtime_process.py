@@ -399,7 +399,8 @@ class Settings(unittest.TestCase):
     def test_the_delay_before_another_version(self):
         """Cosmovisor waits between the end of the node and the backup, and at no other time."""
         with Home("v2") as home:
-            tool, _ = up(home, environment={"DAEMON_RESTART_DELAY": "700ms"})
+            tool, _ = up(home, environment={"DAEMON_RESTART_DELAY": "5s"})
+            wait_for((home.tree / ".stagger-backups" / "running").exists, "the version is copied")  # else that uses up the delay
             tool.ask("aim v2", "aimed")
             self.assertIn(" ok ", tool.step("stop"))
             self.assertIn("ended reinit ok current is v2", tool.step("reinit"))

@@ -9,6 +9,7 @@ Needs dbus-daemon (apt-get install dbus-daemon); without it nothing is tested, w
 """
 import os
 import shutil
+import signal
 import subprocess
 import tempfile
 import unittest
@@ -393,6 +394,14 @@ class Faults(Case):
         self.bus.tell("mood silent")
         self.fails(tool, "stop", "systemd did not answer about node.service")
 
+    def restart_bus(self, tool):
+        """The tool is held meanwhile, or it could find a bus on which the stand-in has no name yet."""
+        tool.process.send_signal(signal.SIGSTOP)
+        try:
+            self.bus.start()
+        finally:
+            tool.process.send_signal(signal.SIGCONT)
+
     def test_the_bus_goes_and_comes_back(self):
         tool = self.tool()
         tool.until("changed up")
@@ -400,14 +409,14 @@ class Faults(Case):
         self.assertIn("is lost", tool.until("changed unknown"))
         tool.say("step stop")
         self.assertIn("there is no D-Bus at", tool.until("progress"))
-        self.bus.start()
+        self.restart_bus(tool)
         tool.until("ended stop ok")
         self.bus.tell("mood stuck")
         tool.say("step start")
         self.bus.until("called StartUnit")
         self.bus.stop()
         tool.until("changed unknown")
-        self.bus.start()
+        self.restart_bus(tool)
         self.bus.tell("state active running success")
         tool.until("ended start ok")
 
