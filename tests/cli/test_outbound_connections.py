@@ -20,6 +20,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.namespaces import can_unshare
 from tests.support.rpc_server import self_signed
 
 STAGGER = os.path.realpath(os.environ.get("STAGGER", ""))
@@ -144,6 +145,6 @@ pytestmark = pytest.mark.own_process
 
 
 def setUpModule():
-    if os.geteuid() == 0 and shutil.which("unshare") and shutil.which("ip") and not os.environ.get(INSIDE):
+    if not os.environ.get(INSIDE) and shutil.which("ip") and can_unshare("--net", "--mount"):
         os.execvpe("unshare", ["unshare", "--net", "--mount", "--propagation", "private", "sh", "-c", 'ip link set lo up && exec "$@"', "sh",
                                sys.executable, *sys.argv], {**os.environ, INSIDE: "1"})

@@ -21,10 +21,12 @@ import zipfile
 from pathlib import Path
 
 from tests.support.chain_model import Ledger, Node, field
+from tests.support.namespaces import can_run, can_unshare
 from tests.support.repository import served
 
 STAGGER = os.environ.get("STAGGER", "")
 PROGRAM = b"#!/bin/sh\necho 1.6.0\n"
+CAN_BUILD = shutil.which("git") and can_run("bwrap", "--unshare-all", "--ro-bind", "/", "/", "true")
 QUIET = {name: value for name, value in os.environ.items()
          if not name.startswith(("DAEMON_", "STAGGER_")) and not name.lower().endswith("_proxy")}
 
@@ -371,7 +373,7 @@ class Fetch(unittest.TestCase):
                 self.assertEqual((done.returncode, self.program.exists()), (status, status == 0), done)
             shutil.rmtree(self.tree / "upgrades", ignore_errors=True)
 
-    @unittest.skipUnless(shutil.which("bwrap") and shutil.which("git"), "apt install bubblewrap git")
+    @unittest.skipUnless(CAN_BUILD, "with namespaces; apt install bubblewrap git")
     def test_sources_are_built_in_a_world_of_their_own(self):
         place = self.home.parent
         secret = place / "validator.key"
@@ -393,7 +395,7 @@ class Fetch(unittest.TestCase):
         self.assertIn("it runs here: 3.0", said)
         self.assertEqual([p.name for p in self.program.parents[1].iterdir()], ["bin"])
 
-    @unittest.skipUnless(os.geteuid() == 0 and shutil.which("bwrap") and shutil.which("git"), "as root; apt install bubblewrap git")
+    @unittest.skipUnless(CAN_BUILD and can_unshare("--mount"), "as root, with namespaces; apt install bubblewrap git")
     def test_a_build_ends_before_it_fills_the_disk(self):
         install = "#!/bin/sh\nhead -c 20M /dev/zero >big; exec sleep 600\n"
         url, commit = self.enterContext(served(self.home.parent, {"install": install.encode()}))
@@ -405,7 +407,7 @@ class Fetch(unittest.TestCase):
                               timeout=120)
         self.assertRegex(done.stdout, r"(?s)building commit.*no room: .* stay free for the node.*\n[1-9] left: genesis\n$")
 
-    @unittest.skipUnless(os.geteuid() == 0 and shutil.which("bwrap") and shutil.which("git"), "as root; apt install bubblewrap git")
+    @unittest.skipUnless(CAN_BUILD and can_unshare("--mount"), "as root, with namespaces; apt install bubblewrap git")
     def test_sources_are_built_where_proc_is_covered(self):
         """As systemd does for the agent's service: Linux then refuses another /proc."""
         install = "#!/bin/sh\n[ -r /proc/self/status ] && printf '#!/bin/sh\\necho 3.0\\n' >$GOBIN/noded\n"
@@ -416,7 +418,7 @@ class Fetch(unittest.TestCase):
         done = subprocess.run(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=QUIET, check=False)
         self.assertEqual(done.returncode, 0, done.stdout)
 
-    @unittest.skipUnless(shutil.which("bwrap") and shutil.which("git"), "apt install bubblewrap git")
+    @unittest.skipUnless(CAN_BUILD, "with namespaces; apt install bubblewrap git")
     def test_an_image_is_built_from_its_sources(self):
         """The Docker Engine builds it, and only from the commit that the plan specifies."""
         place = self.home.parent
