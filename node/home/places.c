@@ -197,6 +197,13 @@ bool place_create(const char *home, unsigned index, struct fault *fault)
     return folder_make(path, fault);
 }
 
+bool place_find_db_dir(const char *home, char folder[PATH_MAX])
+{
+    char value[PLACE_MAX];
+    return node_options_find_value(home, place_name(DB_DIR), value) && strcmp(value, "data") != 0 &&
+           resolve_from_home(home, value, folder);
+}
+
 bool place_find_wal(const char *home, char folder[PATH_MAX])
 {
     struct place_outside place = {.index = WAL_FILE};

@@ -53,6 +53,9 @@ void place_set_path(struct place_outside *place, const char *path);
  * must not be a link in data/. */
 MUST_CHECK bool place_create(const char *home, unsigned index, struct fault *fault);
 
+/* Finds the folder of CometBFT's databases, without links. Returns false if db_dir is the usual "data", or does not exist. */
+bool place_find_db_dir(const char *home, char folder[PATH_MAX]);
+
 /* Finds the folder of the node's WAL, without links. Returns false if there is none. */
 bool place_find_wal(const char *home, char folder[PATH_MAX]);
 

@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <czmq.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +12,7 @@
 
 #include "node/base/disk.h"
 #include "node/base/lock.h"
+#include "node/home/places.h"
 #include "proto/base/process.h"
 
 #define LOOK_MS 5000
@@ -59,28 +61,43 @@ static int64_t find_database_mtime(const char *path)
     return folder > log ? folder : log;
 }
 
-/* Returns when any database in HOME/data last changed, in nanoseconds; 0 if that is unknown. */
+/* Returns when any database in HOME/data or db_dir last changed, in nanoseconds; 0 if that is unknown. */
 static int64_t find_data_mtime(const char *home)
 {
-    char data[PATH_ROOM];
-    return home && snprintf(data, sizeof data, "%s/data", home) < (int)sizeof data
-               ? find_latest_change(data, ".db", find_database_mtime)
-               : 0;
+    char path[PLACE_MAX];
+    if (!home)
+        return 0;
+    snprintf(path, sizeof path, "%s/data", home);
+    int64_t in_data = find_latest_change(path, ".db", find_database_mtime);
+    if (!place_find_db_dir(home, path))
+        return in_data;
+    int64_t in_db_dir = find_latest_change(path, ".db", find_database_mtime);
+    return in_data > in_db_dir ? in_data : in_db_dir;
 }
 
-int node_progress_find_lock_holder(const char *home)
+/* Returns the pid of a process that has locked a database in a folder, or 0. Only names that match `pattern` count. */
+static int find_lock_holder_in(const char *folder, const char *pattern)
 {
     char path[PATH_ROOM];
     struct stat about;
     int pid = 0;
-    snprintf(path, sizeof path, "%s/data", home);
-    DIR *LISTED all = opendir(path);
+    DIR *LISTED all = opendir(folder);
     for (const char *name; pid <= 0 && (name = disk_next(all)) != NULL;) {
         snprintf(path, sizeof path, "%s/LOCK", name);
-        if (fstatat(dirfd(all), path, &about, 0) == 0)
+        if (fnmatch(pattern, name, 0) == 0 && fstatat(dirfd(all), path, &about, 0) == 0)
             pid = lock_find_holder(&about, false);
     }
     return pid;
+}
+
+int node_progress_find_lock_holder(const char *home)
+{
+    char path[PLACE_MAX];
+    snprintf(path, sizeof path, "%s/data", home);
+    int pid = find_lock_holder_in(path, "*");
+    if (pid > 0 || !place_find_db_dir(home, path))
+        return pid;
+    return find_lock_holder_in(path, "*.db"); /* that folder can hold other programs' data too */
 }
 
 bool node_progress_has_locked_databases(const char *home)

@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -63,6 +64,32 @@ static void only_database_changes_count_as_work(void **state)
     assert_false(node_progress_is_active(&works, 0, "."));
 }
 
+static int lock_file(const char *path)
+{
+    int file = open(path, O_RDWR | O_CLOEXEC);
+    assert_int_equal(flock(file, LOCK_EX), 0);
+    return file;
+}
+
+static void databases_in_db_dir_count_too(void **state)
+{
+    (void)state;
+    struct node_progress works = {0};
+    FILE *config = fopen("config/config.toml", "w");
+    assert_non_null(config);
+    assert_true(fputs("db_dir = \"disk\"\n", config) >= 0);
+    assert_int_equal(fclose(config), 0);
+    assert_true(node_progress_is_active(&works, 0, "."));
+    assert_false(is_working_after_interval(&works));
+    set_modification_time("disk/state.db", 9000);
+    assert_true(is_working_after_interval(&works));
+    int foreign = lock_file("disk/indexer/LOCK");
+    assert_int_equal(node_progress_find_lock_holder("."), 0);
+    int own = lock_file("disk/state.db/LOCK");
+    assert_int_equal(node_progress_find_lock_holder("."), getpid());
+    assert_int_equal(close(own) | close(foreign), 0);
+}
+
 static void node_without_home_shows_no_work(void **state)
 {
     (void)state;
@@ -77,8 +104,9 @@ static void node_without_home_shows_no_work(void **state)
 static int make_home(void **state)
 {
     static char folder[] = "/tmp/stagger-works-XXXXXX";
-    static const char *const folders[] = {"data", "data/application.db", "data/blockstore.db",
-                                          "data/cs.wal"};
+    static const char *const folders[] = {
+        "data", "data/application.db", "data/blockstore.db", "data/cs.wal", "config",
+        "disk", "disk/state.db",       "disk/indexer"};
     *state = mkdtemp(folder);
     if (!*state || chdir(folder) != 0)
         return -1;
@@ -86,6 +114,9 @@ static int make_home(void **state)
         assert_int_equal(mkdir(folders[i], 0700), 0);
     create_empty_file("data/application.db/000001.log");
     create_empty_file("data/application.db/LOCK");
+    create_empty_file("disk/state.db/LOCK");
+    create_empty_file("disk/indexer/LOCK");
+    create_empty_file("config/config.toml");
     for (size_t i = 0; i < sizeof folders / sizeof *folders; i++)
         set_modification_time(folders[i], 1000);
     set_modification_time("data/application.db/000001.log", 1000);
@@ -99,7 +130,14 @@ static int remove_home(void **state)
                                       "data/application.db",
                                       "data/blockstore.db",
                                       "data/cs.wal",
-                                      "data"};
+                                      "data",
+                                      "disk/state.db/LOCK",
+                                      "disk/state.db",
+                                      "disk/indexer/LOCK",
+                                      "disk/indexer",
+                                      "disk",
+                                      "config/config.toml",
+                                      "config"};
     int failed = 0;
     for (size_t i = 0; i < sizeof all / sizeof *all; i++)
         failed |= remove(all[i]);
@@ -110,6 +148,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_database_changes_count_as_work),
+        cmocka_unit_test(databases_in_db_dir_count_too),
         cmocka_unit_test(node_without_home_shows_no_work),
     };
     return cmocka_run_group_tests_name("works", tests, make_home, remove_home);
