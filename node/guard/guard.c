@@ -18,10 +18,12 @@ void guard_close(struct agent *agent)
 
 void guard_poll(struct agent *agent)
 {
+    agent->node.facts.is_in_sync = false;
     /* During an upgrade with a halt, coord/UPGRADE.md alone decides what becomes of the node. */
     if (agent->life.suspended || !agent->runtime)
         return;
     guard_poll_progress(agent);
+    agent->node.facts.is_in_sync = guard_is_node_in_sync(agent);
     guard_find_failure_cause(agent);
     guard_poll_signing_state(agent, false);
     guard_poll_budget(agent);

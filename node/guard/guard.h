@@ -45,6 +45,9 @@ bool guard_is_far_behind(const struct agent *agent);
 /* Returns whether the node's height has risen within the time of a few blocks. */
 bool guard_is_node_rising(const struct agent *agent);
 
+/* Returns whether the node answers, is not catching up, and has had a new block lately. */
+bool guard_is_node_in_sync(const struct agent *agent);
+
 /* Returns whether the node has shown no new block for longer than a slow round takes. */
 bool guard_is_node_stalled(const struct agent *agent);
 

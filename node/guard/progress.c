@@ -24,6 +24,7 @@
 #define ASK_WHILE_IDLE_MS 60000
 #define ANSWER_MS 2000 /* until the first answer of the peers can be expected */
 #define FRESH_MS 15000
+#define IN_SYNC_MS 30000 /* since its latest block, a node counts as in sync */
 #define CONFIG_MS 60000
 #define NS_PER_MS 1000000
 
@@ -261,6 +262,15 @@ bool guard_is_node_stalled(const struct agent *agent)
 bool guard_is_node_rising(const struct agent *agent)
 {
     return is_recent(agent->guard.progress.rose_ms, compute_late_threshold_ms(agent));
+}
+
+/* A chain that waits for transactions for ever has to show a block within the upkeep's minute. */
+bool guard_is_node_in_sync(const struct agent *agent)
+{
+    const struct guard_progress *progress = &agent->guard.progress;
+    int64_t idle_ms = progress->idle_ms < INT64_MAX ? progress->idle_ms : IN_SYNC_MS;
+    return progress->answers && !progress->catches_up &&
+           is_recent(progress->rose_ms, IN_SYNC_MS + idle_ms);
 }
 
 /* Returns whether the node's peers or the nodes of chain.others continue beyond the node's

@@ -15,8 +15,7 @@
 #include "proto/base/stranger.h"
 
 #define NEAR_BLOCKS 10
-#define FOLLOWS_MS 30000 /* since its latest block, a node counts as in sync */
-#define RESTS_MS 5000    /* without a new block: its own settings may have stopped it */
+#define RESTS_MS 5000 /* without a new block: its own settings may have stopped it */
 
 /* --- the node --- */
 
@@ -414,15 +413,9 @@ static void perform_effect(struct agent *agent, enum height_effect effect)
 static void update_facts_for_upkeep(struct agent *agent)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    const struct guard_progress *progress = &agent->guard.progress;
     agent->node.facts.is_switch_unproven =
         at_height->trial.plan.height > 0 ||
         (at_height_has_failed(at_height) && agent->runtime && runtime_has_backup(agent->runtime));
-    /* A chain that waits for transactions for ever has to show a block within the upkeep's minute. */
-    int64_t idle_ms = progress->idle_ms < INT64_MAX ? progress->idle_ms : FOLLOWS_MS;
-    agent->node.facts.is_in_sync = progress->answers && !progress->catches_up &&
-                                   progress->rose_ms > 0 &&
-                                   zclock_mono() - progress->rose_ms - FOLLOWS_MS < idle_ms;
 }
 
 /* Sets node.holder, which says whether the upgrade or the restart turns control the node, and

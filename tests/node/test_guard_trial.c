@@ -327,6 +327,27 @@ static void a_request_that_replaces_a_waived_one_has_a_budget(void **state)
     assert_int_equal(record->account.budget, 60);
 }
 
+/* --- when the upkeep can replace a version's copy --- */
+
+static void a_node_is_in_sync_only_after_a_recent_block(void **state)
+{
+    (void)state;
+    struct guard_progress *progress = &agent->guard.progress;
+    progress->answers = true;
+    assert_false(guard_is_node_in_sync(agent));
+    progress->rose_ms = zclock_mono();
+    assert_true(guard_is_node_in_sync(agent));
+    progress->catches_up = true;
+    assert_false(guard_is_node_in_sync(agent));
+    progress->catches_up = false;
+    progress->rose_ms -= 5 * MINUTE_MS;
+    assert_false(guard_is_node_in_sync(agent));
+    progress->idle_ms = 10 * MINUTE_MS; /* empty blocks are that rare */
+    assert_true(guard_is_node_in_sync(agent));
+    progress->idle_ms = INT64_MAX; /* there are none */
+    assert_false(guard_is_node_in_sync(agent));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin_test, end_test)
@@ -344,6 +365,7 @@ int main(void)
         TEST(a_first_installation_at_the_height_is_undone),
         TEST(a_waiver_lasts_as_long_as_its_request),
         TEST(a_request_that_replaces_a_waived_one_has_a_budget),
+        TEST(a_node_is_in_sync_only_after_a_recent_block),
     };
 #undef TEST
     return cmocka_run_group_tests_name("guard_trial", tests, NULL, NULL);
