@@ -190,10 +190,15 @@ static struct errand *start_service_command(struct services *services, const jso
     } else {
         argv_add(&words, "%s", way);
     }
+    int64_t timeout_ms = get_timeout_ms(services);
+    if (timeout_ms <= 0) { /* saving the state can have used up the rest */
+        (void)fault_set(fault, "no time is left: the network waits for this node");
+        return NULL;
+    }
     const struct errand_config config = {.loop = services->config.loop,
                                          .argv = words.list,
                                          .environment = variables.list,
-                                         .timeout_ms = get_timeout_ms(services),
+                                         .timeout_ms = timeout_ms,
                                          .dir = services->config.dir,
                                          .output = "commands.log",
                                          .mark = "service.pid",

@@ -11,7 +11,8 @@
  *     that a test can end it at every point, and $RUNTIME_TOOL_HALT=N halts it there (SIGSTOP); $RUNTIME_TOOL_FORGETS=1:
  *     nothing can be kept; $RUNTIME_TOOL_PLAIN=1: no program has a command `pre-upgrade`; $RUNTIME_TOOL_EXCHANGE=ERRNO: no two names can be
  *     exchanged; $RUNTIME_TOOL_ATTEMPT is which it is, otherwise 2; $RUNTIME_TOOL_STAY and
- *     $RUNTIME_TOOL_ANSWER are runtime_config's times in ms, $RUNTIME_TOOL_PATIENCE is that of services_config.
+ *     $RUNTIME_TOOL_ANSWER are runtime_config's times in ms, $RUNTIME_TOOL_PATIENCE is that of services_config,
+ *     and $RUNTIME_TOOL_SYNC is how long each fsync() takes at least.
  *
  *     runtime_tool node                          a node: see node()
  *     runtime_tool backup ...                    `stagger backup ...`, which can be killed likewise
@@ -76,7 +77,6 @@ WRAP(int, linkat, (int from, const char *a, int to, const char *b, int flags),
      (from, a, to, b, flags))
 WRAP(int, mkdirat, (int fd, const char *name, mode_t mode), (fd, name, mode))
 WRAP(int, flock, (int fd, int how), (fd, how))
-WRAP(int, fsync, (int fd), (fd))
 WRAP(int, ftruncate, (int fd, off_t size), (fd, size))
 WRAP(ssize_t, pwrite, (int fd, const void *bytes, size_t size, off_t at), (fd, bytes, size, at))
 WRAP(int, renameat, (int from, const char *a, int to, const char *b), (from, a, to, b))
@@ -86,6 +86,23 @@ WRAP(ssize_t, send, (int fd, const void *bytes, size_t size, int flags), (fd, by
 WRAP(int, pidfd_send_signal, (int fd, int number, siginfo_t *info, unsigned flags),
      (fd, number, info, flags))
 WRAP(pid_t, fork, (void), ())
+
+static int64_t time_of(const char *variable)
+{
+    const char *text = getenv(variable);
+    return text ? strtoll(text, NULL, 10) : 0;
+}
+
+int __real_fsync(int fd);
+int __wrap_fsync(int fd);
+int __wrap_fsync(int fd)
+{
+    int64_t slow_ms = time_of("RUNTIME_TOOL_SYNC");
+    point();
+    if (slow_ms > 0)
+        zclock_sleep((int)slow_ms);
+    return __real_fsync(fd);
+}
 
 int __real_renameat2(int from, const char *a, int to, const char *b, unsigned flags);
 int __wrap_renameat2(int from, const char *a, int to, const char *b, unsigned flags);
@@ -476,12 +493,6 @@ static void kept_read(const char *dir, char kept[RUNTIME_KEPT_MAX])
     kept[got] = '\0';
     if (file)
         (void)fclose(file);
-}
-
-static int64_t time_of(const char *variable)
-{
-    const char *text = getenv(variable);
-    return text ? strtoll(text, NULL, 10) : 0;
 }
 
 static void add_start_facts(void *owner, struct start_facts *facts)

@@ -151,7 +151,7 @@ class Services(unittest.TestCase):
     def test_a_halt_waits_two_minutes(self) -> None:
         """The time limit is for all resources together; here one of them hangs."""
         good, bad = self.world.command("good"), self.world.command("bad", "exec sleep 1000")
-        tool = self.world.begin(RUNTIME_TOOL_PATIENCE="300")
+        tool = self.world.begin(RUNTIME_TOOL_PATIENCE="3000")
         tool.ask(f"plan v2 - no frontend {bad} u 1 interx {good} u 1", "planned")
         for words in ("upgrade stop v2", "upgrade reinit v2"):
             self.assertIn(" ok ", tool.ask(words, "ended"))
@@ -159,6 +159,13 @@ class Services(unittest.TestCase):
         self.assertEqual(self.states(tool), {"frontend": "begun", "interx": "waits"})
         self.assertIn(" ok ", tool.ask("return reinit genesis", "ended"))
         self.assertEqual([line.split()[:2] for line in self.world.heard()], [["reinit", "frontend:"], ["restore", "frontend:"]])
+
+    def test_the_time_runs_out_while_the_state_is_saved(self) -> None:
+        good = self.world.command("good")
+        tool = self.world.begin(RUNTIME_TOOL_PATIENCE="30", RUNTIME_TOOL_SYNC="30")
+        tool.ask(f"plan v2 - no interx {good} u 1", "planned")
+        for words in ("upgrade stop v2", "upgrade reinit v2"):
+            self.assertIn(" ok ", tool.ask(words, "ended"))
 
     def test_killed_in_the_middle(self) -> None:
         """After the agent is killed, the command does not run twice at once, and a rollback is still possible."""
