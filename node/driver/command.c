@@ -37,9 +37,11 @@ struct command {
     bool stale;          /* and what it will say is of the time before the step */
     enum runtime_health health;
     int64_t deadline_ms;
-    int first_pid; /* of the first node that has locked the databases after the start; 0: none */
-    bool hurried;  /* nobody waits for this step's end */
-    bool stopped;  /* by the step before: there is nothing left to stop */
+    int earlier_pid; /* of the node that held the databases when the latest command began; 0: none */
+    int first_pid;   /* of the first node that has locked the databases after the start; 0: none */
+    struct node_progress progress; /* of that node, at an upgrade's height */
+    bool hurried;                  /* nobody waits for this step's end */
+    bool stopped;                  /* by the step before: there is nothing left to stop */
     struct wake *wake;
 };
 
@@ -82,6 +84,16 @@ static int find_node_pid(const struct command *command)
     return home ? node_progress_find_lock_holder(home) : 0;
 }
 
+/* Returns whether the new version is busy and has not opened its RPC yet. In a turn its trial
+ * knows that. At an upgrade's height there is none before the start has ended. */
+static bool is_new_version_busy(struct command *command)
+{
+    if (!command->job->is_switch)
+        return command->facts->is_migrating;
+    return command->facts->is_silent &&
+           node_progress_is_active(&command->progress, 0, place_home(command->settings));
+}
+
 /* Returns whether the node that was started is still migrating. One that crashes and is restarted
  * again and again looks busy too, but has a new pid. */
 static bool is_still_migrating(struct command *command)
@@ -89,7 +101,7 @@ static bool is_still_migrating(struct command *command)
     int pid = find_node_pid(command);
     if (command->first_pid <= 0)
         command->first_pid = pid;
-    return command->facts->is_migrating && pid > 0 && pid == command->first_pid;
+    return pid > 0 && pid == command->first_pid && is_new_version_busy(command);
 }
 
 static void on_health_start(struct command *command, bool ok, const char *text)
@@ -143,6 +155,7 @@ static void health_ask(struct command *command)
 static void run(struct command *command, enum setting setting, runtime_run_done *done)
 {
     command->doing = DOING_COMMAND;
+    command->earlier_pid = find_node_pid(command);
     runtime_run(command->runtime, setting, command->job, done, command);
 }
 
@@ -160,6 +173,7 @@ static void on_started(void *driver, bool ok, const char *text)
     }
     command->doing = DOING_HEALTH;
     command->first_pid = 0;
+    command->progress = (struct node_progress){.sampled_ms = 0};
     command->deadline_ms = zclock_mono() + timeout_ms(command);
     health_set(command, RUNTIME_STARTING, "the node was started; waiting for command.health");
     health_ask(command);
@@ -192,11 +206,20 @@ static void on_given_up(void *driver, bool ok, const char *text)
         end(command, false, text);
 }
 
+/* Stops counting the node as down if the operator's command has started it, as the installation of
+ * a package does. The start gate would take it for a stranger's otherwise. The node from before is
+ * not meant: it can still be exiting, and the gate waits for that. */
+static void notice_start_by_command(struct command *command)
+{
+    int pid = find_node_pid(command);
+    if (pid > 0 && pid != command->earlier_pid)
+        command->health = RUNTIME_UNKNOWN;
+}
+
 static void on_restored(void *driver, bool ok, const char *text)
 {
     struct command *command = driver;
-    if (find_node_pid(command) > 0) /* some scripts start the node themselves */
-        command->health = RUNTIME_UNKNOWN;
+    notice_start_by_command(command);
     if (ok || runtime_starts_anyway(command->runtime, text))
         start(command);
     else
@@ -217,6 +240,7 @@ static void on_reinstalled(void *driver, bool ok, const char *text)
 {
     struct command *command = driver;
     if (!ok || !settings_bool(command->settings, SETTING_COMMAND_REBOOTS_HOST)) {
+        notice_start_by_command(command);
         end(command, ok, text);
         return;
     }
@@ -262,6 +286,14 @@ static void reinit(struct command *command)
         run(command, SETTING_COMMAND_REINIT, on_reinstalled);
 }
 
+/* Returns whether a start can be left out, because a node holds the databases. After a reboot of
+ * the host, command.start always runs: it can have more to start than the node. */
+static bool is_start_needless(const struct command *command)
+{
+    return command->health == RUNTIME_UNKNOWN && find_node_pid(command) > 0 &&
+           !settings_bool(command->settings, SETTING_COMMAND_REBOOTS_HOST);
+}
+
 static void step(void *driver, const struct runtime_job *job)
 {
     struct command *command = driver;
@@ -277,9 +309,8 @@ static void step(void *driver, const struct runtime_job *job)
         run(command, SETTING_COMMAND_STOP, on_stopped);
     else if (job->step == STEP_START && command->health == RUNTIME_UP)
         look(command);
-    else if (job->step == STEP_START && command->health == RUNTIME_UNKNOWN &&
-             find_node_pid(command) > 0)
-        end(command, true, "the node is already running: it holds its databases");
+    else if (job->step == STEP_START && is_start_needless(command))
+        on_started(command, true, "the node is already running: it holds its databases");
     else if (job->step == STEP_START || job->only_starts)
         start(command);
     else if (job->step == STEP_RESTORE && !stopped)

@@ -18,13 +18,16 @@ void guard_close(struct agent *agent)
 
 void guard_poll(struct agent *agent)
 {
-    agent->node.facts.is_in_sync = false;
+    struct runtime_facts *facts = &agent->node.facts;
+    facts->is_in_sync = facts->is_silent = false;
     /* During an upgrade with a halt, coord/UPGRADE.md alone decides what becomes of the node. */
     if (agent->life.suspended || !agent->runtime)
         return;
     guard_poll_progress(agent);
-    agent->node.facts.is_in_sync = guard_is_node_in_sync(agent);
     guard_find_failure_cause(agent);
+    facts->is_in_sync = guard_is_node_in_sync(agent);
+    facts->is_silent =
+        !agent->guard.progress.answers && agent->guard.cause.line.kind == FAILURE_NONE;
     guard_poll_signing_state(agent, false);
     guard_poll_budget(agent);
     guard_poll_trial(agent);

@@ -98,6 +98,7 @@ struct runtime_facts {
     bool is_migrating;       /* the version on trial is busy, and has not opened its RPC yet */
     bool is_switch_unproven; /* the version of an upgrade's height has not succeeded yet */
     bool is_in_sync;         /* the node follows the chain now */
+    bool is_silent;          /* it does not answer, and its log shows no failure */
 };
 
 struct runtime_job;

@@ -4,7 +4,7 @@
  *         step stop|reinit|start|restore, supervise, rest, hurry, closed, aim TARGET, instead TARGET, trial yes|no, migrates yes|no, check TARGET, ahead TARGET, quit, stop
  *         upgrade stop|reinit|start VERSION, return stop|reinit|start VERSION, beside VERSION, export pre|post, fetch VERSION URL
  *         plan NAME TARGET|- no|yes ID WAY URL VERSION [ID WAY URL VERSION...]     what is beside the node; yes: the host is to be booted; services, boot, look
- *         falls, state, node, services, look, boot, health HEIGHT signing|in sync|stuck, unproven yes|no, synced yes|no
+ *         falls, state, node, services, look, boot, health HEIGHT signing|in sync|stuck, switches yes|no, silent yes|no, unproven yes|no, synced yes|no
  *     ended stop ok TEXT    progress TEXT    changed up TEXT    checked ok TEXT    note TEXT    fault TEXT    aimed TEXT
  *
  *     $RUNTIME_TOOL_DIE=N kills it (SIGKILL) before the Nth of its calls to the kernel that change something, so
@@ -420,6 +420,10 @@ static int obey(struct tool *tool, char *line)
         tool->facts->trial = strcmp(rest, "yes") == 0;
     else if (strcmp(line, "migrates") == 0)
         tool->facts->is_migrating = strcmp(rest, "yes") == 0;
+    else if (strcmp(line, "switches") == 0)
+        tool->facts->is_switch = strcmp(rest, "yes") == 0;
+    else if (strcmp(line, "silent") == 0)
+        tool->facts->is_silent = strcmp(rest, "yes") == 0;
     else if (strcmp(line, "unproven") == 0)
         tool->facts->is_switch_unproven = strcmp(rest, "yes") == 0;
     else if (strcmp(line, "synced") == 0)

@@ -87,16 +87,49 @@ class Commands(unittest.TestCase):
             self.assertIn("ended start ok", tool.step("start"))
             self.assertEqual(world.called(), ["start"])
 
+    def test_an_installation_can_start_the_node(self):
+        """As that of a package does. The test holds the lock in the node's place."""
+        with World() as world:
+            (world.home / "data/state.db").mkdir(parents=True)
+            world.agent.chmod(0o700)
+            go = world.folder / "go"
+            install = world.script("reinit", f"while ! test -e '{go}'; do sleep 0.02; done")
+            tool = world.commands(f"--process-home={world.home}", f"--command-reinit={install}", "--command-health=true")
+            self.assertIn("ended stop ok", tool.step("stop"))
+            tool.say("step reinit")
+            wait_for(lambda: "reinit" in world.called(), "it installs")
+            with open(world.home / "data/state.db/LOCK", "w", encoding="ascii") as lock:
+                fcntl.flock(lock, fcntl.LOCK_EX)
+                go.touch()
+                self.assertIn("ended reinit ok", tool.until("ended"))
+                self.assertIn("ended start ok started, and command.health reports", tool.step("start"))
+            self.assertEqual(world.called(), ["stop", "reinit"])
+
+    def test_a_node_that_is_still_exiting_is_waited_for(self):
+        """Many a stop command only sends a signal."""
+        with World() as world:
+            (world.home / "data/state.db").mkdir(parents=True)
+            world.agent.chmod(0o700)
+            tool = world.commands(f"--process-home={world.home}")
+            with open(world.home / "data/state.db/LOCK", "w", encoding="ascii") as lock:
+                fcntl.flock(lock, fcntl.LOCK_EX)
+                for step in ("stop", "reinit"):
+                    self.assertIn(f"ended {step} ok", tool.step(step))
+                tool.ask("step start", "progress it is not started")
+            self.assertIn("ended start ok", tool.until("ended"))
+            self.assertEqual(world.called(), ["stop", "reinit", "start"])
+
     def test_a_migration_can_outlast_the_timeout_for_health(self):
-        """The node looks busy in both cases. One that no longer holds its databases has crashed."""
-        for holds, ending in ((True, "ok"), (False, "failed")):
-            with self.subTest(holds=holds), World() as world:
+        """The node looks busy in each case. One that no longer holds its databases has crashed."""
+        for facts, holds, ending in (("migrates yes", True, "ok"), ("migrates yes", False, "failed"),
+                                     ("switches yes\nsilent yes", True, "ok"), ("switches yes", True, "failed")):
+            with self.subTest(facts, holds=holds), World() as world:
                 (world.home / "data/state.db").mkdir(parents=True)
                 world.agent.chmod(0o700)
-                health = world.script("health", f"test $(grep -c health '{world.calls}') -gt 7")
+                health = world.script("health", f"touch '{world.home}/data/state.db/1.log'; test $(grep -c health '{world.calls}') -gt 7")
                 tool = world.commands(f"--process-home={world.home}", f"--command-health={health}", "--hooks-timeout=4s")
-                tool.say("migrates yes")
                 self.assertIn("ended stop ok", tool.step("stop"))
+                tool.say(facts)
                 tool.ask("step start", "changed starting")
                 with open(world.home / "data/state.db/LOCK", "w", encoding="ascii") as lock:
                     fcntl.flock(lock, fcntl.LOCK_EX if holds else fcntl.LOCK_UN)
@@ -496,6 +529,16 @@ class HostReboots(unittest.TestCase):
             self.assertEqual(tool.step("reinit"), "ended reinit ok this host has been rebooted")
             self.assertIn(" ok ", tool.step("start"))
             self.assertEqual(world.called(), ["stop", "reboot", "start"])
+
+    def test_start_runs_although_the_node_has_started_with_the_host(self):
+        with World() as world:
+            (world.home / "data/state.db").mkdir(parents=True)
+            world.agent.chmod(0o700)
+            tool = self.tool(world, "", f"--process-home={world.home}")
+            with open(world.home / "data/state.db/LOCK", "w", encoding="ascii") as lock:
+                fcntl.flock(lock, fcntl.LOCK_EX)
+                self.assertIn("ended start ok", tool.step("start"))
+            self.assertEqual(world.called(), ["start"])
 
     def test_the_next_turn_reboots_again(self):
         with World() as world:
