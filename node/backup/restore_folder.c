@@ -282,15 +282,19 @@ static bool copy_to_staging(const struct restore_plan *plan, const struct plan_f
     return false;
 }
 
+/* Returns whether it is not known whose the backup is, and the operator has not said so. */
+static bool is_owner_in_doubt(const struct restore_plan *plan)
+{
+    return !plan->request->is_rollback && !plan->request->is_forced &&
+           backup_might_be_of_other_node(plan->backup, plan->source);
+}
+
 /* Returns whether the saved files can be renamed into place instead of copied, which destroys the
- * backup. That is never done with a version's files or a different node's backup, and only with
- * --force if it is not known whose the backup is. */
+ * backup. That is never done with a version's files or a different node's backup. */
 static bool can_move_out_of_backup(const struct restore_plan *plan,
                                    const struct plan_folder *folder)
 {
-    bool is_doubtful = !plan->request->is_rollback && !plan->request->is_forced &&
-                       backup_might_be_of_other_node(plan->backup, plan->source);
-    return !folder->is_version && !plan->is_foreign && !is_doubtful &&
+    return !folder->is_version && !plan->is_foreign &&
            place_is_same_mount(folder->source, folder->live) &&
            faccessat(AT_FDCWD, folder->source, W_OK | X_OK, AT_EACCESS) == 0;
 }
@@ -366,7 +370,8 @@ static bool replace_entries(struct restore_plan *plan, const struct plan_folder 
         return add_moves(plan, folder, site->aside, site->staged, fault);
     if (is_cancelled(plan->backup))
         return false;
-    if (can_move_out_of_backup(plan, folder)) {
+    bool can_move = can_move_out_of_backup(plan, folder);
+    if (can_move && !is_owner_in_doubt(plan)) {
         plan->result->is_used_up = true;
         return add_moves(plan, folder, site->aside, folder->source, fault);
     }
@@ -376,6 +381,12 @@ static bool replace_entries(struct restore_plan *plan, const struct plan_folder 
     if (folder->has_contracts &&
         tree_is_contained(&(struct tree_part){folder->source, folder->without, NULL}, folder->live))
         return true;
+    if (can_move && !plan->request->may_discard && !is_cancelled(plan->backup) &&
+        lacks_room(plan, folder))
+        return fault_set(fault,
+                         "%.150s: no room for a copy; if this is this node's backup, pass --force "
+                         "to move it into place",
+                         folder->live);
     if (folder->is_version || !plan->request->may_discard || is_cancelled(plan->backup) ||
         !lacks_room(plan, folder))
         return fault_within(fault, folder->live);

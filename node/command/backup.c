@@ -179,16 +179,26 @@ static bool is_doubtful(const struct backup *backup, const char *name)
     return backup_find(backup, name, path, NULL) && backup_might_be_of_other_node(backup, path);
 }
 
+/* Returns whether stagger has made a backup for this data folder, while the node was not stuck. */
+static bool is_own_and_usable(const struct backup *backup, const char *name)
+{
+    const struct listed listed = describe_backup(backup, name);
+    return *listed.mark.data && !is_doubtful(backup, name) && listed.node.health != BACKUP_STUCK;
+}
+
 /* Drops the backups that might be a different node's from the list, and returns how many are left.
- * If there are only such backups they stay, as that is how it looks after the home has moved. */
+ * They stay if this node has no usable one, as that is how it looks after the home has moved. */
 static size_t drop_doubtful_backups(const struct backup *backup, char (*names)[BACKUP_NAME_MAX],
                                     size_t count)
 {
-    size_t doubtful = 0, kept = 0;
-    for (size_t i = 0; i < count; i++)
+    size_t doubtful = 0, usable = 0, kept = 0;
+    for (size_t i = 0; i < count; i++) {
         doubtful += is_doubtful(backup, names[i]);
-    if (doubtful > 0 && doubtful == count) {
-        print_line(stdout, "the backups were made for a data folder that does not exist here");
+        usable += is_own_and_usable(backup, names[i]);
+    }
+    if (doubtful > 0 && usable == 0) {
+        print_line(stdout, "%s backups were made for a data folder that does not exist here",
+                   doubtful == count ? "the" : "some");
         return count;
     }
     for (size_t i = 0; i < count; i++) {

@@ -191,6 +191,26 @@ class Layouts(Case):
         (host.root / "main" / "backups" / NAME).rename(host.home / NAME)
         self.succeed("restore", "latest")
 
+    def test_after_a_move_an_old_plain_copy_is_not_the_latest(self):
+        host = self.make_host(has_neighbour=True)
+        self.succeed("make", NAME)
+        (host.backup_dir / NAME / ".stagger").write_text("genesis\n/before/the/move/data")
+        (host.backup_dir / "data-backup-2020-1-1" / "state.db").mkdir(parents=True)
+        os.utime(host.backup_dir / "data-backup-2020-1-1", (0, 0))
+        host.write_files("new")
+        self.assertIn(f"{NAME} is restored", self.succeed("restore", "latest"))
+        self.assert_data("old")
+
+    def test_after_a_move_a_full_disk_needs_force(self):
+        host = self.make_host(has_neighbour=True)
+        self.succeed("make", NAME)
+        (host.backup_dir / NAME / ".stagger").write_text("genesis\n/before/the/move/data")
+        host.write_files("new")
+        host.leave_room(host.root / "main", MIB // 2)
+        self.refuse("no room for a copy.*--force", "restore", NAME)
+        self.succeed("restore", NAME, "--force")
+        self.assert_data("old")
+
     def test_a_different_node_is_left_alone(self):
         """Its backup has a link to its database, and says where its contracts are. Neither may be written to, nor the backup used up."""
         other = self.make_host(database="link", wasm=True)
