@@ -58,7 +58,9 @@ static bool is_rejected_proposal(const char *line)
     return strstr(line, "prevoting nil") || strstr(line, "ProposalBlock is invalid");
 }
 
-void failure_update_from_line(struct failure_line *found, const char *coloured)
+/* Stores the failure that a line without colours shows, if it ranks higher than the one in `found`.
+ * Modifies `line`. */
+static void match_failure(struct failure_line *found, char *line)
 {
     static const struct {
         const char *words;
@@ -71,9 +73,6 @@ void failure_update_from_line(struct failure_line *found, const char *coloured)
                  {"AppHash does not match", FAILURE_WRONG_HASH},
                  {" NEEDED at ", FAILURE_NEEDS_UPGRADE},
                  {"CONSENSUS FAILURE", FAILURE_CONSENSUS}};
-    char line[LINE_MAX_BYTES];
-    if (is_rejected_proposal(strip_colours(coloured, line)))
-        return;
     for (size_t i = 0; i < sizeof signs / sizeof *signs && signs[i].kind > found->kind; i++) {
         const char *at = strstr(line, signs[i].words);
         if (!at)
@@ -85,6 +84,20 @@ void failure_update_from_line(struct failure_line *found, const char *coloured)
         (void)text_shown(at - line > QUOTED_BEFORE ? at - QUOTED_BEFORE : line, found->text,
                          sizeof found->text);
     }
+}
+
+void failure_update_from_line(struct failure_line *found, const char *coloured)
+{
+    char line[LINE_MAX_BYTES];
+    if (!is_rejected_proposal(strip_colours(coloured, line)))
+        match_failure(found, line);
+}
+
+void failure_update_from_rejection(struct failure_line *found, const char *coloured)
+{
+    char line[LINE_MAX_BYTES];
+    if (is_rejected_proposal(strip_colours(coloured, line)))
+        match_failure(found, line);
 }
 
 void reason_find(char *reason, size_t room, char *text)

@@ -46,4 +46,8 @@ struct failure_line {
  * each line in order, starting with all zeros. */
 void failure_update_from_line(struct failure_line *found, const char *line);
 
+/* Does the same for the lines that failure_update_from_line() ignores: those in which the node only
+ * refuses to vote for a proposed block. */
+void failure_update_from_rejection(struct failure_line *found, const char *line);
+
 #endif

@@ -36,13 +36,21 @@ static void on_log_read(void *owner, const struct failure_line *found)
     record_cause(owner, found);
 }
 
+/* Notes why the node has rejected a proposed block, which explains a halt. It is not saved, since
+ * the node repeats it in later rounds. */
+static void on_log_line(void *owner, const char *line)
+{
+    struct agent *agent = owner;
+    failure_update_from_rejection(&agent->guard.cause.rejection, line);
+}
+
 /* Forgets the cause of the node's failure and its exits, and removes the cause's file. */
 static void clear_cause(struct agent *agent)
 {
     struct guard_cause *cause = &agent->guard.cause;
     if (cause->line.kind != FAILURE_NONE)
         file_remove(agent_dir(agent), NAME);
-    cause->line = (struct failure_line){.kind = FAILURE_NONE};
+    cause->line = cause->rejection = (struct failure_line){.kind = FAILURE_NONE};
     cause->exits = 0;
 }
 
@@ -64,6 +72,7 @@ void guard_load_failure_cause(struct agent *agent)
                                    .settings = agent->settings,
                                    .dir = agent_dir(agent),
                                    .owner = agent,
+                                   .line = on_log_line,
                                    .done = on_log_read};
     cause->since = cause->next_since = node_log_find_end(&cause->log);
     if (kind > FAILURE_NONE && kind <= FAILURE_DISK_FULL) {

@@ -40,8 +40,9 @@ struct guard_progress {
  * is installed. */
 struct guard_cause {
     struct failure_line line;
-    uint64_t height; /* of the node then */
-    uint32_t exits;  /* since its height last rose */
+    struct failure_line rejection; /* of a proposed block; it is no failure of this node */
+    uint64_t height;               /* of the node then */
+    uint32_t exits;                /* since its height last rose */
     char last_exit[RUNTIME_TEXT_MAX];
     /* These serve the search for the cause. */
     struct node_log log;

@@ -6,6 +6,7 @@
 
 #include "node/guard/guard.h"
 #include "node/backup/backup.h"
+#include "node/backup/folder.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/status/concern.h"
@@ -189,21 +190,43 @@ static bool find_data_folder(const struct agent *agent, char data[PLACE_MAX])
     return home != NULL;
 }
 
-/* Returns whether the disk that the node has found full is seen to have room again. A node that
- * keeps exiting might lack something that this does not measure, such as a quota or another disk. */
+/* Writes a folder's path to `owner` and returns false, if its disk is full. */
+static bool note_full_folder(void *owner, const char *folder)
+{
+    bool is_full = backup_is_full(folder);
+    if (is_full)
+        snprintf(owner, PLACE_MAX, "%s", folder);
+    return !is_full;
+}
+
+/* Replaces `folder`, the node's data, with a folder of its state whose disk is full. Returns false,
+ * and leaves it, if all have room. */
+static bool find_full_folder(const struct agent *agent, char folder[PLACE_MAX])
+{
+    struct backup backup;
+    return backup_is_full(folder) || (backup_open_home(&backup, agent->settings, NULL) &&
+                                      !backup_visit_places(&backup, note_full_folder, folder));
+}
+
+/* Returns whether the disk that the node has found full is seen to have room again. A quota cannot
+ * be measured, and a node that keeps exiting might lack something else that is not. */
 static bool has_room_again(const struct agent *agent)
 {
-    char data[PLACE_MAX];
-    return find_data_folder(agent, data) && access(data, F_OK) == 0 && !backup_is_full(data) &&
-           !guard_is_crashing(agent);
+    char folder[PLACE_MAX];
+    return find_data_folder(agent, folder) && access(folder, F_OK) == 0 &&
+           !find_full_folder(agent, folder) && !guard_is_crashing(agent) &&
+           !strstr(agent->guard.cause.line.text, "quota");
 }
 
 /* Advises making room, and the restart without which a node that has caught the error stays stuck. */
 static struct advice advise_on_full_disk(const struct agent *agent)
 {
-    char data[PLACE_MAX];
+    char folder[PLACE_MAX];
+    bool is_known = find_data_folder(agent, folder);
+    if (is_known)
+        (void)find_full_folder(agent, folder);
     return remedy_advise(
-        find_data_folder(agent, data) ? SHELL_LINE("df", "-h", data) : SHELL_LINE("df", "-h"),
+        is_known ? SHELL_LINE("df", "-h", folder) : SHELL_LINE("df", "-h"),
         " shows where to make room; after that the node needs a restart, unless it gets one anyway");
 }
 
@@ -229,7 +252,11 @@ static struct advice advise_on_failure(const struct agent *agent, enum failure_k
 
 bool status_is_hash_disputed(const struct agent *agent)
 {
-    return agent->guard.cause.line.kind == FAILURE_WRONG_HASH && status_node_answers(agent) &&
+    const struct guard_cause *cause = &agent->guard.cause;
+    bool rejects =
+        cause->line.kind == FAILURE_WRONG_HASH ||
+        (cause->line.kind == FAILURE_NONE && cause->rejection.kind == FAILURE_WRONG_HASH);
+    return rejects && status_node_answers(agent) &&
            guard_judge_chain(agent) == VERDICT_CHAIN_HALTED &&
            guard_chain_height(agent) <= agent->guard.progress.height + 1;
 }
@@ -242,7 +269,9 @@ static void report_logged_failure(const struct agent *agent, struct concerns *al
         [FAILURE_NEEDS_UPGRADE] = "",
         [FAILURE_WRONG_HASH] = "its node's state differs from the chain's",
         [FAILURE_DISK_FULL] = "its node's disk is full"};
-    const struct failure_line *cause = &agent->guard.cause.line;
+    const struct guard_cause *known = &agent->guard.cause;
+    const struct failure_line *cause =
+        known->line.kind != FAILURE_NONE ? &known->line : &known->rejection;
     const char *meaning = meanings[cause->kind];
     const struct advice log = remedy_advise_log(agent->settings);
     struct advice advice;
@@ -272,7 +301,8 @@ static bool has_logged_failure(const struct agent *agent)
     enum failure_kind kind = agent->guard.cause.line.kind;
     bool is_planned = agent->node.halted || *agent->node.missed || agent->follow.halted;
     return !agent->life.suspended && !agent_is_in_maintenance(agent) &&
-           (kind >= FAILURE_WRONG_HASH || (kind == FAILURE_CONSENSUS && !is_planned));
+           (kind >= FAILURE_WRONG_HASH ||
+            ((kind == FAILURE_CONSENSUS || status_is_hash_disputed(agent)) && !is_planned));
 }
 
 /* Returns whether what the agent waits for (log.waiting_for) is a problem, not normal progress.

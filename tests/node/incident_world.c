@@ -206,8 +206,7 @@ STAND_IN(bool, journal_has_gap, const struct journal *journal)
 
 STAND_IN(bool, backup_is_full, const char *folder)
 {
-    (void)folder;
-    return night.disk_full;
+    return night.disk_full || (night.full_folder && strstr(folder, night.full_folder));
 }
 
 STAND_IN(struct gossip_stats, gossip_stats, const struct gossip *gossip)

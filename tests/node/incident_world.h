@@ -36,6 +36,7 @@ struct night_world {
     struct gossip_stats gossip;
     uint32_t other_charters;   /* how many members have a different charter */
     bool disk_full;            /* the disk with the agent's files */
+    const char *full_folder;   /* part of the path of one further folder whose disk is full */
     const char *journal_error; /* why the journal cannot be written; "": it can */
     enum ready_state ready;    /* the state of the next upgrade's binary */
     const char *ready_text;

@@ -107,7 +107,8 @@ static void a_rejected_proposal_is_no_failure(void **state)
 static void the_log_is_read_on_an_idle_chain_during_a_trial(void **state)
 {
     (void)state;
-    static const char line[] = "CONSENSUS FAILURE!!! " WRONG_HASH "\n";
+    static const char line[] =
+        "prevoting nil " WRONG_HASH "\nCONSENSUS FAILURE!!! " WRONG_HASH "\n";
     char path[PATH_MAX];
     struct fault fault;
     snprintf(path, sizeof path, "%s/node.log", agent_dir(agent));
@@ -124,7 +125,9 @@ static void the_log_is_read_on_an_idle_chain_during_a_trial(void **state)
     record->stage = TRIAL_INSTALLED;
     guard_find_failure_cause(agent);
     assert_int_equal(agent->guard.cause.line.kind, FAILURE_WRONG_HASH);
+    assert_non_null(strstr(agent->guard.cause.rejection.text, "prevoting nil"));
     guard_forget_failure_cause(agent);
+    assert_int_equal(agent->guard.cause.rejection.kind, FAILURE_NONE);
     assert_true(file_remove(agent_dir(agent), "node.log"));
 }
 

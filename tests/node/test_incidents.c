@@ -333,6 +333,14 @@ static void a_disk_with_room_again_needs_a_restart(void **state)
     assert_status_says("its node's disk was full", "df -h");
     assert_status_says("\"remedy\": \"stagger reboot\"", "is full");
 
+    night.full_folder = "/config"; /* on a disk of its own */
+    assert_status_says("/config", "has room again");
+
+    night.full_folder = NULL;
+    night.agent->guard.cause.line = (struct failure_line){FAILURE_DISK_FULL, "disk quota exceeded"};
+    assert_status_says("df -h", "has room again");
+
+    night.agent->guard.cause.line = (struct failure_line){FAILURE_DISK_FULL, "no space left"};
     night.agent->guard.cause.exits = 2; /* restarts have not helped */
     assert_status_says("df -h", "stagger reboot");
     night_end();
@@ -359,6 +367,23 @@ static void a_wrong_hash_in_a_halt_blames_no_one(void **state)
 
     report_others_stopped_at(night.chain.height + 20); /* they have accepted what it rejects */
     assert_status_says("state differs", "cannot tell");
+    night_end();
+}
+
+static void a_rejected_proposal_is_quoted_only_in_a_halt(void **state)
+{
+    (void)state;
+    night_begin();
+    failure_update_from_rejection(&night.agent->guard.cause.rejection,
+                                  "ERR prevoting nil err=wrong Block.Header.AppHash");
+    assert_status_says("", "AppHash");
+    stop_chain_for_all();
+    night_advance(2 * MINUTE_MS);
+    report_others_stopped_at(night.chain.height);
+    assert_status_says("rejects a proposed block: \\\"ERR prevoting nil", "snapshot");
+
+    report_others_stopped_at(night.chain.height + 20);
+    assert_status_says("", "AppHash");
     night_end();
 }
 
@@ -393,6 +418,7 @@ int main(int count, char **words)
         cmocka_unit_test(only_lasting_warnings_are_logged),
         cmocka_unit_test(a_disk_with_room_again_needs_a_restart),
         cmocka_unit_test(a_wrong_hash_in_a_halt_blames_no_one),
+        cmocka_unit_test(a_rejected_proposal_is_quoted_only_in_a_halt),
         cmocka_unit_test(a_plain_cancel_keeps_a_version_that_signs_without_rpc),
         cmocka_unit_test(every_incident_is_reported)};
     name_filter = count > 1 ? words[1] : NULL;
