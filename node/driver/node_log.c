@@ -96,7 +96,8 @@ static void start_journal_scan(struct node_log *log, int64_t since_ms)
 {
     char unit[300], since[40];
     snprintf(unit, sizeof unit, "--unit=%s", settings_text(log->settings, SETTING_SYSTEMD_UNIT));
-    snprintf(since, sizeof since, "--since=@%" PRId64, since_ms / 1000);
+    snprintf(since, sizeof since, "--since=@%" PRId64 ".%03d", since_ms / 1000,
+             (int)(since_ms % 1000));
     const char *argv[] = {
         "journalctl", unit,         since, "--lines=" TAIL_LINES, "--output=cat", "--all",
         "--quiet",    "--no-pager", NULL};
