@@ -362,12 +362,20 @@ static void report_if_prepared(struct halt *halt)
         dispatch_event(halt, (struct ladder_event){.kind = LADDER_PREPARED, .ok = true});
 }
 
-/* Sets whether the upgrade must wait for the operator, who confirms each plan once unless
- * upgrade.mode does. An unfit home also makes it wait: once stopped, the node could not be started
- * again. */
-static void update_confirmation_need(struct halt *halt)
+/* Returns whether the plan's time has come while the node is stopped for a maintenance, and the
+ * operator has not confirmed the upgrade since. Its data might be half unpacked. */
+static bool is_held_by_maintenance(const struct halt *halt)
 {
-    halt->asks = upgrade_mode(halt->agent) != UPGRADE_AUTO && !halt->kept.go;
+    return agent_is_in_maintenance(halt->agent) && !halt->agent->guard.progress.answers &&
+           !halt->is_confirmed_in_maintenance &&
+           instant_since(agent_now(), halt->core.memory.plan.time) >= 0;
+}
+
+void halt_update_confirmation_need(struct halt *halt)
+{
+    halt->is_confirmed_in_maintenance &= agent_is_in_maintenance(halt->agent);
+    halt->asks = (upgrade_mode(halt->agent) != UPGRADE_AUTO && !halt->kept.go) ||
+                 is_held_by_maintenance(halt);
     halt->policy.asks = halt->asks || *halt->hindrance;
 }
 
@@ -381,7 +389,8 @@ bool halt_confirm(struct halt *halt, struct fault *fault)
         journal_append_upgrade(halt->agent->journal, &halt->kept);
         return false;
     }
-    update_confirmation_need(halt);
+    halt->is_confirmed_in_maintenance |= is_held_by_maintenance(halt);
+    halt_update_confirmation_need(halt);
     return true;
 }
 
@@ -452,7 +461,7 @@ void halt_poll(struct halt *halt)
         report_if_prepared(halt);
     }
     if (halt->begun && !agent->life.suspended) {
-        update_confirmation_need(halt);
+        halt_update_confirmation_need(halt);
         rehearse_if_due(halt);
     }
     halt_follow_rollback(halt);

@@ -101,10 +101,11 @@ struct halt {
     bool on;                     /* chain, driver and settings allow such upgrades */
     struct ladder_policy policy;
     struct ladder core;
-    struct journal_upgrade kept; /* the state as saved in the journal, or about to be */
-    bool begun;                  /* the state machine has been started */
-    bool broken;                 /* the journal cannot be written */
-    bool asks;                   /* the operator has not confirmed the upgrade */
+    struct journal_upgrade kept;      /* the state as saved in the journal, or about to be */
+    bool begun;                       /* the state machine has been started */
+    bool broken;                      /* the journal cannot be written */
+    bool asks;                        /* the operator has not confirmed the upgrade */
+    bool is_confirmed_in_maintenance; /* so the upgrade can start a node that is stopped for it */
     int64_t through_ms;        /* since when the node has the block that makes the upgrade final */
     struct wake *time;         /* at ladder_deadline() */
     char home[2048];           /* the node's home; "" if it is not set */
@@ -170,6 +171,11 @@ void halt_poll(struct halt *halt);
 void halt_on_gossip(struct halt *halt, bool first);
 /* Saves the operator's confirmation of the upgrade durably. */
 MUST_CHECK bool halt_confirm(struct halt *halt, struct fault *fault);
+
+/* Sets whether the upgrade must wait for the operator, who confirms each plan once unless
+ * upgrade.mode does. An unfit home also makes it wait: once stopped, the node could not be started
+ * again. */
+void halt_update_confirmation_need(struct halt *halt);
 
 /* --- halt_follow.c --- */
 

@@ -116,6 +116,31 @@ static void go_for_halting_upgrade_needs_journal(void **state)
     assert_false(agent->found.upgrade.go);
 }
 
+static void halt_waits_for_go_during_a_maintenance(void **state)
+{
+    (void)state;
+    struct halt *halt = &agent->upgrade->halt;
+    struct fault fault;
+    halt->core.memory.plan.time = instant_after(agent_now(), 3600000);
+    agent->turn.started = true;
+    agent->core.memory.state = COORD_OFFLINE;
+    agent->core.memory.errand = ERRAND_MAINTENANCE;
+    assert_true(halt_confirm(halt, &fault));
+    assert_false(halt->policy.asks);
+
+    halt->core.memory.plan.time = NOW;
+    halt_update_confirmation_need(halt);
+    assert_true(halt->policy.asks);
+
+    agent->guard.progress.answers = true; /* only the validator is paused */
+    halt_update_confirmation_need(halt);
+    assert_false(halt->policy.asks);
+
+    agent->guard.progress.answers = false;
+    assert_true(halt_confirm(halt, &fault));
+    assert_false(halt->policy.asks);
+}
+
 /* Returns a new reference to the verdict of the first upgrade in the history in `dir`. */
 static json_t *read_first_verdict(const char *dir)
 {
@@ -412,6 +437,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(outcome_is_recorded_once_disk_works, set_up_agent,
                                         tear_down_agent),
         cmocka_unit_test_setup_teardown(halt_is_reported_at_plan_height, set_up_agent,
+                                        tear_down_agent),
+        cmocka_unit_test_setup_teardown(halt_waits_for_go_during_a_maintenance, set_up_agent,
                                         tear_down_agent),
         cmocka_unit_test_setup_teardown(commands_are_refused_without_upgrade, set_up_agent,
                                         tear_down_agent),
