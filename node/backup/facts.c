@@ -65,6 +65,8 @@ bool backup_facts_write(const struct backup *backup, int outside, struct fault *
                   json_number(height > 0 ? height : place_signed_height(backup->tree.home)), "node",
                   health_names[backup->node.health], "fingerprint", fingerprint, "places",
                   list_outside_paths(backup));
+    if (*backup->node.version)
+        json_object_set_new(facts, "installed", json_text(backup->node.version));
     char *text = json_dumps(facts, JSON_COMPACT);
     bool good = text && file_put(outside, NAME, text, strlen(text), true, fault) == FILE_PUT;
     free(text);
@@ -84,6 +86,7 @@ struct backup_node backup_facts_read(const char *path)
 {
     json_t *facts = load_facts(path);
     struct backup_node node = {.height = (uint64_t)in_number(facts, "height")};
+    snprintf(node.version, sizeof node.version, "%s", in_text(facts, "installed"));
     for (enum backup_health health = BACKUP_SIGNING; health <= BACKUP_STUCK; health++)
         if (strcmp(in_text(facts, "node"), health_names[health]) == 0)
             node.health = health;

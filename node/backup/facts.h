@@ -3,7 +3,7 @@
  *     data-backup-.../.stagger-outside/facts.json
  *     {"version":1,"height":4711,"node":"signing","fingerprint":"9f0c...","places":{"wasm":"/var/lib/dcl/wasm"}}
  *
- * Backups of cosmovisor and of earlier releases have no such file, and nothing is known of them.
+ * "installed" is added where the node has no cosmovisor tree, but its driver knows the version. Backups of cosmovisor and of earlier releases have no such file, and nothing is known of them.
  */
 #ifndef STAGGER_NODE_BACKUP_FACTS_H
 #define STAGGER_NODE_BACKUP_FACTS_H

@@ -4,11 +4,14 @@
 
 #include <stdint.h>
 
+#include "node/home/version_name.h"
+
 enum backup_health { BACKUP_UNKNOWN, BACKUP_SIGNING, BACKUP_IN_SYNC, BACKUP_STUCK };
 
 struct backup_node {
     uint64_t height; /* 0: not known */
     enum backup_health health;
+    char version[RUNTIME_TARGET_MAX]; /* as its driver has named it; "": not known */
 };
 
 #endif

@@ -84,6 +84,12 @@ static struct listed describe_backup(const struct backup *backup, const char *na
     return listed;
 }
 
+/* Returns the version that ran with a backup's data, or "". */
+static const char *get_version(const struct listed *listed)
+{
+    return *listed->mark.label ? listed->mark.label : listed->node.version;
+}
+
 /* Scripts read the names from a pipe, so the rest goes to standard error there. */
 static void print_backup(const char *name, const struct listed *listed)
 {
@@ -91,8 +97,8 @@ static void print_backup(const char *name, const struct listed *listed)
     const char *health = backup_health_name(listed->node.health);
     if (listed->node.height > 0)
         snprintf(height, sizeof height, "  height %" PRIu64, listed->node.height);
-    snprintf(facts, sizeof facts, "%s%.200s%s%s%s", *listed->mark.label ? "  version " : "",
-             listed->mark.label, height, *health ? "  node " : "", health);
+    snprintf(facts, sizeof facts, "%s%.200s%s%s%s", *get_version(listed) ? "  version " : "",
+             get_version(listed), height, *health ? "  node " : "", health);
     if (isatty(STDOUT_FILENO)) {
         print_line(stdout, "%s%s", name, facts);
         return;
@@ -107,7 +113,7 @@ static json_t *backup_json(const char *name, const struct listed *listed)
 {
     const char *health = backup_health_name(listed->node.health);
     return json_pack("{s:o, s:o?, s:o?, s:s?}", "name", json_text(name), "version",
-                     *listed->mark.label ? json_text(listed->mark.label) : NULL, "height",
+                     *get_version(listed) ? json_text(get_version(listed)) : NULL, "height",
                      listed->node.height ? json_integer((json_int_t)listed->node.height) : NULL,
                      "node", *health ? health : NULL);
 }
@@ -234,6 +240,7 @@ static bool find_latest(const struct backup *backup, char name[BACKUP_NAME_MAX],
 static void print_restored(const struct backup *backup, const char *name,
                            const struct restore_result *result)
 {
+    const struct backup_node node = describe_backup(backup, name).node;
     if (result->was_interrupted) {
         printf(
             "%s is restored: the interrupted restore is finished, and the backup itself has become the node's data\n",
@@ -242,6 +249,9 @@ static void print_restored(const struct backup *backup, const char *name,
     }
     if (*result->version)
         printf("current is %s, which ran with this data\n", result->version);
+    else if (*node.version)
+        print_line(stdout, "install %s, which ran with this data, unless it is installed already",
+                   node.version);
     else if (backup->plain)
         puts("install the version that ran with this data, unless it is installed already");
     else

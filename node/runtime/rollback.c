@@ -378,7 +378,11 @@ static void back_up_then_continue(struct rollback *rollback)
     config.progress = on_progress;
     config.agent_dir = rollback->config->dir;
     config.saved_settings = facts->at_height ? NULL : rollback->saved_settings;
-    config.node = (struct backup_node){facts->shown, facts->health};
+    config.node = (struct backup_node){.height = facts->shown, .health = facts->health};
+    if (rollback->driver->takes_image &&
+        !facts->is_given_up) /* or the data are its predecessor's */
+        snprintf(config.node.version, sizeof config.node.version, "%s",
+                 runtime_version(rollback->runtime));
     config.precedes_patch = true;
     rollback->is_copying = true;
     rollback->has_noted = !*rollback->name && are_backups_wanted(rollback);
