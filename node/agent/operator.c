@@ -42,14 +42,25 @@ static void keep_boot(struct agent *agent, bool until_boot)
         journal_append_note(agent->journal, agent_now(), NOTE_BOOT, boot);
 }
 
+/* Returns whether the node is stopped for a maintenance that only a person ends. A further pause
+ * cannot make that end with the boot: the work on the node might not be done by then. */
+static bool is_stopped_until_unpause(const struct agent *agent)
+{
+    return agent_is_in_maintenance(agent) && !agent->turn.until_boot[0] &&
+           !agent->guard.progress.answers;
+}
+
 /* What the operator should know of a command that is obeyed; NULL: nothing. */
-static const char *note_of(const struct agent *agent, char text[FAULT_MAX])
+static const char *note_of(const struct agent *agent, const struct agent_request *request,
+                           char text[FAULT_MAX])
 {
     bool reboot = agent->core.memory.errand == ERRAND_REBOOT;
     uint32_t blocks = reboot && !agent_is_follower(agent) ? guard_read_double_sign_check(agent) : 0;
     const char *target = reboot && agent->runtime ? runtime_target(agent->runtime) : "";
     if (agent->core.store_broken)
         return coord_reason_sentence(REASON_STORE);
+    if (request->until_boot && is_stopped_until_unpause(agent))
+        return "the node is stopped for an earlier maintenance, which the boot does not end: `stagger unpause` does";
     if (*target && runtime_traits(agent->runtime)->runs_commands &&
         !settings_given(agent->settings, SETTING_COMMAND_REINIT))
         return "command.reinit is not set: only a hook or command.start can install the new version";
@@ -108,15 +119,16 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
         agent->turn.obeyed_ms = agent->turn.asked_ms;
     }
     if (obeyed && (request->question == ASK_PAUSE || command == COMMAND_UNPAUSE))
-        keep_boot(agent, request->until_boot);
+        keep_boot(agent, request->until_boot && !is_stopped_until_unpause(agent));
     if (reasoned)
         agent_ask_plan(agent); /* an upgrade may have been proposed a moment ago */
     struct coord_event event = event_of(command, agent_expected_ms(agent, request));
     agent_event(agent, &event);
     const struct validator_status stand = status_compute(agent);
-    json_t *object = obeyed ? json_pack("{s:b, s:s*}", "ok", 1, "note", note_of(agent, note))
-                            : json_refusal(COMMAND_REFUSED, coord_reason_code(refusal), "%s",
-                                           advise_on_core_reason(agent, refusal).text);
+    json_t *object = obeyed
+                         ? json_pack("{s:b, s:s*}", "ok", 1, "note", note_of(agent, request, note))
+                         : json_refusal(COMMAND_REFUSED, coord_reason_code(refusal), "%s",
+                                        advise_on_core_reason(agent, refusal).text);
     json_object_update_new(object, status_build_json(agent, &stand));
     json_object_update_new(
         object,
@@ -168,6 +180,10 @@ static json_t *aim_instead(struct agent *agent, const struct agent_request *requ
     if (m->step == STEP_RESTORE && (names_previous || !*request->target))
         return json_pack("{s:b, s:s}", "ok", 1, "text",
                          "the previous version is being restored, which restarts the node");
+    if (agent->guard.trial.record.wants_return && m->errand == ERRAND_REBOOT && !*request->target &&
+        !request->restore)
+        return json_pack("{s:b, s:s}", "ok", 1, "text",
+                         "the previous version returns in the next turn, which restarts the node");
     if (lasts && names_previous)
         return obey(agent, &back, agent_rehearse(agent, COMMAND_CANCEL));
     bool is_return = request->restore ||

@@ -163,6 +163,23 @@ static void a_pause_until_the_boot(void **state)
     unlink(path);
 }
 
+static void a_boot_does_not_end_the_maintenance_of_a_stopped_node(void **state)
+{
+    (void)state;
+    static const char until_boot[] =
+        "{\"command\":\"pause\",\"reason\":\"kernel\",\"until_boot\":true}\n";
+    json_decref(desk_ask("{\"command\":\"pause\",\"reason\":\"snapshot\"}\n"));
+    desk_until(COORD_OFFLINE);
+    json_t *answer = desk_ask(until_boot);
+    assert_non_null(strstr(desk_text_in(answer, "note"), "the boot does not end"));
+    assert_string_equal(desk_agent->turn.until_boot, "");
+    json_decref(answer);
+
+    desk_agent->guard.progress.answers = true; /* no one is working on a node that runs */
+    json_decref(desk_ask(until_boot));
+    assert_string_not_equal(desk_agent->turn.until_boot, "");
+}
+
 /* --- a node that looks for its own signatures --- */
 
 static bool is_start_delayed(void)
@@ -433,6 +450,7 @@ int main(void)
         TEST(by_force_and_fatal),
         TEST(what_waits_is_called_off),
         TEST(a_pause_until_the_boot),
+        TEST(a_boot_does_not_end_the_maintenance_of_a_stopped_node),
         TEST(a_node_that_must_stay_away),
         TEST(pause_and_wait),
         TEST(a_pause_that_is_called_off),
