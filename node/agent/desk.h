@@ -88,9 +88,11 @@ struct agent_waiter {
     struct control_client *client; /* NULL: nobody */
     bool watch;                    /* the whole status at every change */
     enum agent_goal goal;
-    bool commanded;         /* behind a command of its own, */
-    enum coord_command own; /* this one */
-    bool installed;         /* a reinitialisation has succeeded since */
+    bool commanded;                  /* behind a command of its own, */
+    enum coord_command own;          /* this one */
+    bool installed;                  /* a reinitialisation has succeeded since */
+    char target[RUNTIME_TARGET_MAX]; /* the version that its `reboot` installs; "": none */
+    bool is_replaced;                /* by a later `reboot`, before that was installed */
     struct agent_shown shown;
 };
 

@@ -92,12 +92,20 @@ static json_t *judge_done(const struct agent *agent, const struct agent_waiter *
     bool upgraded = agent->node.holder != HELD_BY_TURN || agent->follow.halted;
     if (!is_idle(agent) || (rebooted && (upgraded || is_doubtful(agent))))
         return NULL;
+    if ((agent->core.memory.failed || waiter->installed) && agent->guard.trial.record.is_unrestored)
+        return failed(
+            "gave-up",
+            "the restore command has failed, and the node was started anyway: check which version runs; `stagger explain` shows why");
     if (agent->core.memory.failed)
         return failed(
             "gave-up",
             "the work failed, and the node is back in its previous state; `stagger explain` shows why");
     if (rebooted && !waiter->installed)
         return failed("called-off", "the restart was cancelled");
+    if (waiter->is_replaced)
+        return failed(
+            "called-off",
+            "this version was not installed: its request was replaced; `stagger explain` shows by what");
     if (rebooted && agent_is_follower(agent))
         return reached("done", "restarted, and in sync again");
     bool is_outside = agent_is_ready(agent) && !agent_in_set(agent);
@@ -180,6 +188,8 @@ static json_t *news_of(const struct agent *agent, const struct agent_waiter *wai
 static void look(struct agent *agent, struct agent_waiter *waiter, const struct agent_shown *now)
 {
     const struct coord_memory *m = &agent->core.memory;
+    if (*waiter->target && !waiter->installed && m->errand == ERRAND_REBOOT && agent->runtime)
+        waiter->is_replaced = strcmp(waiter->target, runtime_target(agent->runtime)) != 0;
     /* the reinitialisation is through when the node is being started and the errand is no more */
     waiter->installed |= m->state == COORD_OFFLINE && m->step == STEP_START &&
                          m->errand == ERRAND_NONE && !m->failed;
@@ -227,6 +237,8 @@ void agent_wait(struct agent *agent, struct agent_waiter waiter)
     assert(place < agent->desk->waiters + CONTROL_CLIENTS_MAX);
     const struct agent_shown now = shown_now(agent);
     *place = waiter;
+    if (waiter.commanded && waiter.own == COMMAND_REBOOT && agent->runtime)
+        snprintf(place->target, sizeof place->target, "%s", runtime_target(agent->runtime));
     place->shown.said_count = now.said_count; /* and no line: so the first look is news */
     look(agent, place, &now);
 }

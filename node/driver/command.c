@@ -37,11 +37,13 @@ struct command {
     bool stale;          /* and what it will say is of the time before the step */
     enum runtime_health health;
     int64_t deadline_ms;
-    int earlier_pid; /* of the node that held the databases when the latest command began; 0: none */
-    int first_pid;   /* of the first node that has locked the databases after the start; 0: none */
+    int outdated_pid; /* of the node that was to be stopped, or ran before a version was installed; 0: none */
+    int first_pid; /* of the first node that has locked the databases after the start; 0: none */
     struct node_progress progress; /* of that node, at an upgrade's height */
-    bool hurried;                  /* nobody waits for this step's end */
-    bool stopped;                  /* by the step before: there is nothing left to stop */
+    bool expects_node;      /* since an installation or a start, until command.health succeeds */
+    bool is_start_left_out; /* in this step, because a process held the databases */
+    bool hurried;           /* nobody waits for this step's end */
+    bool stopped;           /* by the step before: there is nothing left to stop */
     struct wake *wake;
 };
 
@@ -75,7 +77,7 @@ static void health_set(struct command *command, enum runtime_health health, cons
 /* --- health --- */
 
 static void health_ask(struct command *command);
-static void start(struct command *command);
+static void start_unless_running(struct command *command);
 
 /* Returns the pid of the node that holds the databases, or 0. That takes none of the commands. */
 static int find_node_pid(const struct command *command)
@@ -84,8 +86,19 @@ static int find_node_pid(const struct command *command)
     return home ? node_progress_find_lock_holder(home) : 0;
 }
 
+/* While a node is expected or on trial, the process that holds the databases is that node: even if a
+ * hook, a package or a supervisor has started it, and however slow it is to answer. Only an outdated one has
+ * to leave. At other times it can be any program of the operator's. */
+static bool holds_databases(void *driver)
+{
+    const struct command *command = driver;
+    int pid = find_node_pid(command);
+    return (command->expects_node || command->facts->trial) && pid > 0 &&
+           pid != command->outdated_pid;
+}
+
 /* Returns whether the new version is busy and has not opened its RPC yet. In a turn its trial
- * knows that. At an upgrade's height there is none before the start has ended. */
+ * knows that. At an upgrade's height the trial begins only after the start. */
 static bool is_new_version_busy(struct command *command)
 {
     if (!command->job->is_switch)
@@ -114,6 +127,9 @@ static void on_health_start(struct command *command, bool ok, const char *text)
     } else if (command->hurried || zclock_mono() >= command->deadline_ms) {
         health_set(command, RUNTIME_DOWN, text);
         end(command, false, text);
+    } else if (command->is_start_left_out && find_node_pid(command) == 0) {
+        command->health = RUNTIME_DOWN;
+        start_unless_running(command);
     } else {
         wake_set(command->wake, HEALTH_START_MS);
     }
@@ -124,13 +140,14 @@ static void on_health(void *driver, bool ok, const char *text)
     struct command *command = driver;
     bool stale = command->stale;
     command->asking = command->stale = false;
+    command->expects_node &= !ok || stale;
     if ((command->doing == DOING_HEALTH || command->doing == DOING_LOOK) && stale) {
         health_ask(command);
     } else if (command->doing == DOING_LOOK && ok) {
         end(command, true, "command.health reports that it is already running");
     } else if (command->doing == DOING_LOOK) {
         command->health = RUNTIME_DOWN;
-        start(command);
+        start_unless_running(command);
     } else if (command->doing == DOING_HEALTH) {
         on_health_start(command, ok, text);
     } else if (command->doing == DOING_NOTHING) {
@@ -152,10 +169,22 @@ static void health_ask(struct command *command)
 
 /* --- steps --- */
 
+/* Returns whether a node that runs before this command must not outlast it. One that an earlier
+ * attempt of the installation has started can stay. */
+static bool outdates_node(const struct command *command, enum setting setting)
+{
+    if (setting != SETTING_COMMAND_REINIT)
+        return setting != SETTING_COMMAND_START;
+    return *command->job->target && settings_given(command->settings, setting) &&
+           command->facts->attempt <= 1;
+}
+
 static void run(struct command *command, enum setting setting, runtime_run_done *done)
 {
     command->doing = DOING_COMMAND;
-    command->earlier_pid = find_node_pid(command);
+    command->expects_node = setting != SETTING_COMMAND_STOP;
+    if (outdates_node(command, setting))
+        command->outdated_pid = find_node_pid(command);
     runtime_run(command->runtime, setting, command->job, done, command);
 }
 
@@ -187,6 +216,21 @@ static void start(struct command *command)
         forget_job(command);
 }
 
+/* Leaves out command.start if the node holds its databases. After a reboot of the host it runs all
+ * the same, as it can have more to start than the node. */
+static void start_unless_running(struct command *command)
+{
+    bool has_booted = command->health == RUNTIME_UNKNOWN &&
+                      settings_bool(command->settings, SETTING_COMMAND_REBOOTS_HOST);
+    bool runs =
+        command->health == RUNTIME_DOWN ? holds_databases(command) : find_node_pid(command) > 0;
+    command->is_start_left_out = runs && !has_booted;
+    if (command->is_start_left_out)
+        on_started(command, true, "the node is already running: it holds its databases");
+    else
+        start(command);
+}
+
 /* A node that is started beside itself ends, and the operator's script may then take it for the one that runs. */
 static void look(struct command *command)
 {
@@ -206,21 +250,10 @@ static void on_given_up(void *driver, bool ok, const char *text)
         end(command, false, text);
 }
 
-/* Stops counting the node as down if the operator's command has started it, as the installation of
- * a package does. The start gate would take it for a stranger's otherwise. The node from before is
- * not meant: it can still be exiting, and the gate waits for that. */
-static void notice_start_by_command(struct command *command)
-{
-    int pid = find_node_pid(command);
-    if (pid > 0 && pid != command->earlier_pid)
-        command->health = RUNTIME_UNKNOWN;
-}
-
 static void on_restored(void *driver, bool ok, const char *text)
 {
     struct command *command = driver;
-    notice_start_by_command(command);
-    if (ok || runtime_starts_anyway(command->runtime, text))
+    if (ok || runtime_starts_unrestored(command->runtime, text))
         start(command);
     else
         end(command, false, text);
@@ -240,7 +273,6 @@ static void on_reinstalled(void *driver, bool ok, const char *text)
 {
     struct command *command = driver;
     if (!ok || !settings_bool(command->settings, SETTING_COMMAND_REBOOTS_HOST)) {
-        notice_start_by_command(command);
         end(command, ok, text);
         return;
     }
@@ -286,14 +318,6 @@ static void reinit(struct command *command)
         run(command, SETTING_COMMAND_REINIT, on_reinstalled);
 }
 
-/* Returns whether a start can be left out, because a node holds the databases. After a reboot of
- * the host, command.start always runs: it can have more to start than the node. */
-static bool is_start_needless(const struct command *command)
-{
-    return command->health == RUNTIME_UNKNOWN && find_node_pid(command) > 0 &&
-           !settings_bool(command->settings, SETTING_COMMAND_REBOOTS_HOST);
-}
-
 static void step(void *driver, const struct runtime_job *job)
 {
     struct command *command = driver;
@@ -302,16 +326,16 @@ static void step(void *driver, const struct runtime_job *job)
     command->job = job;
     command->stopped = false;
     command->stale = command->asking;
-    command->hurried = false;
+    command->hurried = command->is_start_left_out = false;
     command->packages_ms = 0;
     wake_stop(command->wake);
     if (job->step == STEP_STOP)
         run(command, SETTING_COMMAND_STOP, on_stopped);
     else if (job->step == STEP_START && command->health == RUNTIME_UP)
         look(command);
-    else if (job->step == STEP_START && is_start_needless(command))
-        on_started(command, true, "the node is already running: it holds its databases");
-    else if (job->step == STEP_START || job->only_starts)
+    else if (job->step == STEP_START)
+        start_unless_running(command);
+    else if (job->only_starts)
         start(command);
     else if (job->step == STEP_RESTORE && !stopped)
         run(command, SETTING_COMMAND_STOP, on_given_up);
@@ -474,5 +498,6 @@ const struct runtime_driver runtime_command = {
     .check = check,
     .step = step,
     .health = health,
+    .holds_databases = holds_databases,
     .beside = beside,
 };

@@ -557,6 +557,11 @@ static bool sees_node(void *driver)
     return docker_inside_runs(&((struct driver *)driver)->inside);
 }
 
+static bool is_paused(void *driver)
+{
+    return ((const struct driver *)driver)->node.seen.paused;
+}
+
 static bool has_exited(void *driver)
 {
     return ((const struct driver *)driver)->node.has_exited;
@@ -686,6 +691,7 @@ const struct runtime_driver runtime_docker = {
     .step = step,
     .health = health,
     .sees_node = sees_node,
+    .holds_databases = is_paused,
     .has_exited = has_exited,
     .pid = pid,
     .installed = installed,

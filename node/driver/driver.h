@@ -102,9 +102,10 @@ struct runtime_driver {
     void (*check)(void *driver, const char *target);
     /* Ends in runtime_ended(), also from within the call; the job is valid until then. */
     void (*step)(void *driver, const struct runtime_job *job);
-    enum runtime_health (*health)(void *driver);           /* NULL: it is unknown */
-    bool (*sees_node)(void *driver);                       /* NULL: what is up is the node itself */
-    bool (*has_exited)(void *driver);                      /* runtime_has_exited(); may be NULL */
+    enum runtime_health (*health)(void *driver); /* NULL: it is unknown */
+    bool (*sees_node)(void *driver);             /* NULL: what is up is the node itself */
+    bool (*holds_databases)(void *driver);       /* runtime_holds_databases(); may be NULL */
+    bool (*has_exited)(void *driver);            /* runtime_has_exited(); may be NULL */
     bool (*can_switch)(void *driver, struct fault *fault); /* runtime_can_switch(); may be NULL */
     int (*pid)(void *driver);                              /* may be NULL */
     const char *(*installed)(void *driver); /* NULL: it cannot know, as with the next */

@@ -277,7 +277,7 @@ static void on_ran(void *driver, bool ok, const char *text)
     d->running = false;
     d->ran = true;
     d->asked = d->accepted = false; /* what was asked for was to stop */
-    if (!ok && !runtime_starts_anyway(d->runtime, text))
+    if (!ok && !runtime_starts_unrestored(d->runtime, text))
         end_step(d, false, "%s", text);
     else
         look(d);

@@ -121,7 +121,7 @@ void guard_begin_budget(struct agent *agent)
             ? (struct instant){0}
             : agent_now();
     record->rests_since.ms = 0;
-    record->has_signed_last = record->has_started = false;
+    record->has_signed_last = record->has_started = record->is_unrestored = false;
 }
 
 void guard_reinstate_budget(struct agent *agent)

@@ -298,6 +298,7 @@ void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok)
     } else if (ok && returns &&
                (step == STEP_RESTORE ||
                 (step == STEP_REINIT && is_target_previous_version(agent)))) {
+        record->is_unrestored = runtime_is_unrestored(agent->runtime);
         set_trial_stage(agent, TRIAL_NONE);
     } else if (ok && returns && step == STEP_REINIT) {
         snprintf(record->version, sizeof record->version, "%s", runtime_target(agent->runtime));

@@ -38,6 +38,7 @@ static void parse_trial_record(const json_t *kept, struct trial_record *record)
         .given_up_at = height_at((uint64_t)in_number(kept, "given_up_at")),
         .has_started = in_bool(kept, "started"),
         .is_waived = in_bool(kept, "waived"),
+        .is_unrestored = in_bool(kept, "unrestored"),
         .wants_return = in_bool(kept, "wants_return"),
         .last_height = (uint64_t)in_number(kept, "upgrade_height"),
         .was_upgrade_due = in_bool(kept, "upgrade_due"),
@@ -60,7 +61,7 @@ static json_t *build_trial_json(const struct trial_record *record)
         json_array_append_new(failed, json_text(record->failed[i]));
     return json_pack(
         "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, s:o, s:I, s:b,"
-        " s:i, s:o, s:b, s:b}",
+        " s:i, s:o, s:b, s:b, s:b}",
         "version", 1, "stage", stages[record->stage], "target", json_text(record->version),
         "budget", account->budget == VERDICT_NO_BUDGET ? NULL : json_number(account->budget),
         "missed", json_number(account->missed), "share_before", (int)account->share_before,
@@ -72,7 +73,7 @@ static json_t *build_trial_json(const struct trial_record *record)
         "jailed_until_ms", (json_int_t)record->jailed_until.ms, "switched", record->has_switched,
         "steady_share", (int)account->steady_share, "given_up_at",
         json_number(record->given_up_at.n), "started", record->has_started, "upgrade_due",
-        record->was_upgrade_due);
+        record->was_upgrade_due, "unrestored", record->is_unrestored);
 }
 
 /* Passes the trial's stage and the node's earlier health to the runtime, which keeps the previous

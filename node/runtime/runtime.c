@@ -238,6 +238,14 @@ enum start_answer runtime_may_start(struct runtime *runtime, struct fault *why)
     return answer;
 }
 
+/* Returns whether pre_start has to run before this refusal counts. Operators have it put back the
+ * signing state that post_stop has moved aside. */
+static bool can_hook_lift(const struct runtime *runtime, enum start_answer answer)
+{
+    return (answer == START_NOT_BELOW_COPY || answer == START_NOT_BELOW_HALT) &&
+           has_hook(runtime, SETTING_HOOKS_POST_STOP) && has_hook(runtime, SETTING_HOOKS_PRE_START);
+}
+
 /* False: the step waits in this phase, or has failed. While it waits for people, they can work on the node's data. */
 static bool may_go_on(struct runtime *runtime, enum phase waiting, bool asks)
 {
@@ -249,6 +257,8 @@ static bool may_go_on(struct runtime *runtime, enum phase waiting, bool asks)
         answer = ask_start_gate(runtime, &why);
     bool is_halted = answer == START_NOT_AT_HALT_HEIGHT;
     if (start_is_allowed(answer) || (is_halted && runtime->driver->is_parent)) /* it says that */
+        return true;
+    if (waiting == PHASE_EARLY && can_hook_lift(runtime, answer))
         return true;
     if (is_halted) { /* whoever has asked for the start has done what there is to do */
         step_end(runtime, true, why.text);
@@ -302,7 +312,7 @@ static void job_begin(struct runtime *runtime, const struct runtime_job *job)
     runtime->job = *job;
     runtime->again =
         runtime->begun && step == STEP_START && (health == RUNTIME_UP || health == RUNTIME_UNKNOWN);
-    runtime->begun = false;
+    runtime->begun = runtime->is_unrestored = false;
     runtime->refused_ms = 0;
     if (step_note(runtime))
         step_when_due(runtime);
@@ -446,6 +456,17 @@ bool runtime_starts_anyway(struct runtime *runtime, const char *text)
     if (again)
         runtime_progress(runtime, -1, "%s; the node is started all the same", text);
     return again;
+}
+
+bool runtime_starts_unrestored(struct runtime *runtime, const char *text)
+{
+    runtime->is_unrestored = runtime_starts_anyway(runtime, text);
+    return runtime->is_unrestored;
+}
+
+bool runtime_is_unrestored(const struct runtime *runtime)
+{
+    return runtime->is_unrestored;
 }
 
 static void tell_ended(struct runtime *runtime)
@@ -600,6 +621,11 @@ bool runtime_has_exited(const struct runtime *runtime)
 bool runtime_can_switch(const struct runtime *runtime, struct fault *fault)
 {
     return !runtime->driver->can_switch || runtime->driver->can_switch(runtime->state, fault);
+}
+
+bool runtime_holds_databases(const struct runtime *runtime)
+{
+    return runtime->driver->holds_databases && runtime->driver->holds_databases(runtime->state);
 }
 
 bool runtime_sees_node(const struct runtime *runtime)

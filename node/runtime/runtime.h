@@ -236,6 +236,10 @@ MUST_CHECK bool runtime_can_switch(const struct runtime *runtime, struct fault *
  * may hold something that only waits. False where nobody can tell. */
 bool runtime_sees_node(const struct runtime *runtime);
 
+/* Returns whether a lock on the databases is that of the driver's own node, although the driver
+ * reports it as down: its container is paused, or command.health does not know it yet. */
+bool runtime_holds_databases(const struct runtime *runtime);
+
 /* Its first process on this host; 0: none, or not known. */
 int runtime_pid(const struct runtime *runtime);
 
@@ -310,6 +314,11 @@ MUST_CHECK bool runtime_run_check(const struct settings *settings, enum setting 
 /* RESTORE runs a command of the operator's, and that has failed. Once more may do. After that the node is started as it is: one that is
  * down helps nobody, and the command may only have failed to tidy up. True: start it. */
 bool runtime_starts_anyway(struct runtime *runtime, const char *text);
+
+/* Does the same if the failed command is the one that brings the previous version back. From then
+ * until the next step, runtime_is_unrestored() is true. */
+bool runtime_starts_unrestored(struct runtime *runtime, const char *text);
+bool runtime_is_unrestored(const struct runtime *runtime);
 
 /* One word of the driver's own that is kept with the target ("" for none), until the next STOP or target; false: not
  * durable, and nothing may be done that rests on it. RUNTIME_WORD_MAX with its terminator, no blanks. */

@@ -24,8 +24,8 @@ static const char *const sentences[] = {
 
 /* Sets in `facts` whether the databases are in use, a restore is unfinished, or the halt height is
  * reached, with details in `why`. It first finishes an interrupted restore if that needs no
- * copying. Returns false if the databases are locked and the driver does not report its node as
- * down: they are that node's then, and starting it again does nothing. */
+ * copying. Returns false if the driver's own node has locked the databases:
+ * starting it again does nothing. */
 static bool inspect_home_before_start(struct runtime *runtime, const struct runtime_config *config,
                                       struct start_facts *facts, struct fault *why)
 {
@@ -37,8 +37,8 @@ static bool inspect_home_before_start(struct runtime *runtime, const struct runt
         return true;
     }
     if (backup_is_in_use(&backup)) {
-        facts->is_data_in_use = is_down;
-        return is_down;
+        facts->is_data_in_use = is_down && !runtime_holds_databases(runtime);
+        return facts->is_data_in_use;
     }
     if (facts->is_held_by_other)
         return true;

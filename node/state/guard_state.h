@@ -99,7 +99,8 @@ struct trial_record {
     struct height given_up_at;  /* the latest counted block of a version that was given up */
     bool has_started;           /* the node has been started since the change began */
     bool is_waived;             /* the operator wants no budget for the requested change */
-    bool wants_return;          /* the operator has asked for the previous version */
+    bool is_unrestored;   /* the node was started although the previous version has not returned */
+    bool wants_return;    /* the operator has asked for the previous version */
     uint64_t last_height; /* of an upgrade, after which no version returns; 0: none is known */
     bool was_upgrade_due; /* its plan still stood at that height, or the node has halted there */
     bool has_switched;    /* the latest version that the agent knows of was installed at a height */

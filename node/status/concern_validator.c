@@ -553,11 +553,20 @@ static void report_retried_step(const struct agent *agent, struct concerns *all)
         back ? SHELL_LINE("stagger", "explain") : (struct shell_line){.count = 0});
 }
 
+/* Says how far the return to the previous version has come after a failed turn. */
+static const char *describe_return(const struct agent *agent)
+{
+    const struct trial_record *record = &agent->guard.trial.record;
+    if (agent->core.memory.step == STEP_RESTORE || record->stage > TRIAL_BEGUN)
+        return "the previous version is being restored";
+    return record->is_unrestored ? "so did the restore command (check which version runs)"
+                                 : "the node is back in its previous state";
+}
+
 /* Reports that the last turn failed, until another is requested. It does not advise a version
  * that has failed its trial. */
 static void report_failed_turn(const struct agent *agent, struct concerns *all)
 {
-    const struct coord_memory *m = &agent->core.memory;
     const char *why = agent->node.failure;
     const char *target = agent->runtime ? runtime_target(agent->runtime) : "";
     /* a plain restart of a version on trial has led back from it, and another one would not
@@ -565,18 +574,15 @@ static void report_failed_turn(const struct agent *agent, struct concerns *all)
     bool rolled = !*target && agent->runtime && *runtime_previous(agent->runtime);
     const struct shell_line again =
         *target ? SHELL_LINE("stagger", "reboot", "--to", target) : SHELL_LINE("stagger", "reboot");
-    bool is_back = m->step != STEP_RESTORE && agent->guard.trial.record.stage <= TRIAL_BEGUN;
     char line[SHELL_TEXT_MAX], retry[SHELL_TEXT_MAX + 50] = "";
-    if (!rolled && advice_is_safe(agent, &again))
+    if (!rolled && !agent->guard.trial.record.is_unrestored && advice_is_safe(agent, &again))
         snprintf(retry, sizeof retry, "; fix the cause, then run `%s` again",
                  shell_write_line(&again, line));
     concern_set_remedy(
         agent,
         concern_add(all, MESSAGE_FAILED, MESSAGE_ERROR, "!!", 0,
                     "its last turn failed, and %s%s%s; `stagger explain` shows what was tried%s",
-                    is_back ? "the node is back in its previous state"
-                            : "the previous version is being restored",
-                    *why ? ": " : "", why, retry),
+                    describe_return(agent), *why ? ": " : "", why, retry),
         SHELL_LINE("stagger", "explain"));
 }
 
@@ -584,10 +590,11 @@ static void report_failed_turn(const struct agent *agent, struct concerns *all)
 static void check_turn_failure(const struct agent *agent, struct concerns *all)
 {
     const struct coord_memory *m = &agent->core.memory;
+    bool has_failed = m->failed || agent->guard.trial.record.is_unrestored;
     concern_mark_known(all, MESSAGE_FAILED, agent->turn.started);
     if (agent->turn.started && is_step_being_retried(agent))
         report_retried_step(agent, all);
-    else if (agent->turn.started && m->failed && m->errand == ERRAND_NONE)
+    else if (agent->turn.started && has_failed && m->errand == ERRAND_NONE)
         report_failed_turn(agent, all);
 }
 

@@ -371,7 +371,8 @@ class Commands(unittest.TestCase):
         self.assertRegex(self.good("status").out, "previous version is being restored|return to its previous version has failed")
         os.unlink(self.place.file("stuck"))
         self.good("wait", "--for", "idle", "--timeout", "90s")
-        self.assertIn("its last turn failed, and the node is back in its previous state", self.good("status").out)
+        # The file can be removed between a failed restore command and the start.
+        self.assertRegex(self.good("status").out, "its last turn failed, and (the node is back in its previous state|so did the restore command)")
         os.unlink(self.place.file("fail"))
         self.good("reboot", "--wait", "--timeout", "90s")  # the next test begins without a work that was given up
 

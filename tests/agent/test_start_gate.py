@@ -1,9 +1,11 @@
 """Tests what the agent checks before it starts the node, on a Cosmos devnet and without chain.others."""
+import concurrent.futures
 import json
+import re
 import unittest
 
 from tests.runbook.world import World
-from tests.support.net import need_stagger
+from tests.support.net import STAGGER, need_stagger
 
 STATE, KEY, GENESIS = "data/priv_validator_state.json", "config/priv_validator_key.json", "config/genesis.json"
 AT_ONCE = {"chain.others": None, "runtime.signs_on": "yes"}
@@ -33,9 +35,12 @@ class DoubleSignCheck(Case):
         self.assertEqual(agent.log().count("info: the node starts 3 blocks from now"), 1, agent.log())
 
 
-class SigningState(Case):
+class WithCommands(Case):
     """The driver's commands work in a home that the devnet's node does not use. `start` notes the signing state that it finds, and
     `reinit` and `restore` copy the files of a folder with their name into that home."""
+
+    def choose_settings(self):
+        return {}
 
     def setUp(self):
         super().setUp()
@@ -45,7 +50,8 @@ class SigningState(Case):
         self.world.tool("unpack", f"cd {self.home} && cp -r $STAGGER_TURN_STEP/. .")
         self.agent = self.world.ready(0, {**AT_ONCE, "runtime.driver": "command", "process.home": self.home, "process.backups": "0",
                                           "command.stop": "true", "command.start": self.world.tools / "start",
-                                          "command.reinit": self.world.tools / "unpack", "command.restore": self.world.tools / "unpack"})
+                                          "command.reinit": self.world.tools / "unpack", "command.restore": self.world.tools / "unpack",
+                                          **self.choose_settings()})
         self.await_copy(50)
 
     def put(self, files, folder=""):
@@ -66,6 +72,65 @@ class SigningState(Case):
         status, said = self.agent.command("reboot", "--wait", *options)
         self.assertEqual(status, 0, said)
 
+
+class Hooks(WithCommands):
+    def choose_settings(self):
+        self.world.tool("hide", f"cd {self.home} && mv {STATE} aside")
+        self.world.tool("unhide", f"cd {self.home} && mv aside {STATE}")
+        return {"hooks.post_stop": self.world.tools / "hide", "hooks.pre_start": self.world.tools / "unhide"}
+
+    def test_the_state_is_moved_aside_for_a_snapshot(self):
+        self.restart_with({STATE: format_state(0)})
+        self.assertEqual(self.list_started_heights(), [50])
+
+
+class FailedRestore(WithCommands):
+    """`restore` has no folder to copy. The devnet's node really stops, or its signatures would end the turn."""
+
+    def choose_settings(self):
+        for step in ("stop", "start"):
+            self.world.tool(f"node-{step}", f"exec {STAGGER} devnet node {step} 0 --dir {self.net.dir}")
+        return {f"command.{step}": self.world.tools / f"node-{step}" for step in ("stop", "start")}
+
+    def assert_status_tells_until_the_next_turn(self):
+        self.agent.asked(lambda: re.search("restore command.*check which version runs", self.agent.command("status")[1]), "status says so")
+        self.assertEqual(self.agent.command("wait", "--for", "idle")[0], 0)
+        self.restart_with({"binary": "v1"})
+        self.assertNotIn("restore command", self.agent.command("status")[1])
+
+    def test_after_a_failed_installation(self):
+        status, said = self.agent.command("reboot", "--to", "v2", "--wait")
+        self.assertEqual((status, "the node was started anyway: check" in said), (4, True), said)
+        self.assert_status_tells_until_the_next_turn()
+
+    def test_on_the_operators_request(self):
+        self.restart_with({"binary": "v2"}, "--to", "v2")
+        self.assertEqual(self.agent.command("cancel", "--restore")[0], 0)
+        self.assert_status_tells_until_the_next_turn()
+
+
+class Answers(WithCommands):
+    def test_a_replaced_request_is_no_success(self):
+        self.assertEqual(self.agent.command("hold")[0], 0)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            first = pool.submit(self.agent.command, "reboot", "--to", "v2", "--wait")
+            self.agent.asked(lambda: "v2" in self.agent.command("status", "--json")[1], "the first request is taken")
+            self.put({"binary": "v3"}, "reinit")
+            for words in (("reboot", "--to", "v3"), ("unhold",)):
+                self.assertEqual(self.agent.command(*words)[0], 0)
+            status, said = first.result()
+        self.assertEqual((status, "its request was replaced" in said), (4, True), said)
+
+    def test_a_plain_reboot_does_not_replace_a_return(self):
+        self.put({"binary": "v1"}, "restore")
+        self.restart_with({"binary": "v2"}, "--to", "v2")
+        for words in (("hold",), ("cancel", "--restore"), ("reboot",), ("unhold",)):
+            self.assertEqual(self.agent.command(*words)[0], 0, words)
+        self.agent.asked(lambda: len(self.list_started_heights()) == 2, "the node starts again")
+        self.assertEqual((self.home / "binary").read_text(), "v1")
+
+
+class SigningState(WithCommands):
     def test_a_restore_command_brings_an_old_one(self):
         self.put({STATE: format_state(7)}, "restore")
         self.restart_with({"binary": "v2"}, "--to", "v2")

@@ -347,7 +347,7 @@ static void a_node_is_in_sync_only_after_a_recent_block(void **state)
     assert_false(guard_is_node_in_sync(agent));
     progress->idle_ms = 10 * MINUTE_MS; /* empty blocks are that rare */
     assert_true(guard_is_node_in_sync(agent));
-    progress->idle_ms = INT64_MAX; /* there are none */
+    progress->idle_ms = INT64_MAX; /* the chain makes no empty blocks */
     assert_false(guard_is_node_in_sync(agent));
 }
 

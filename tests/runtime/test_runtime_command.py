@@ -105,6 +105,38 @@ class Commands(unittest.TestCase):
                 self.assertIn("ended start ok started, and command.health reports", tool.step("start"))
             self.assertEqual(world.called(), ["stop", "reinit"])
 
+    def test_a_node_that_starts_between_the_steps(self):
+        """A hook or a supervisor has done that. One from before the installation has the old version."""
+        for before, said in (("start", "ended start ok"), ("reinit", "progress it is not started")):
+            with self.subTest(before), World() as world:
+                (world.home / "data/state.db").mkdir(parents=True)
+                world.agent.chmod(0o700)
+                tool = world.commands(f"--process-home={world.home}", "--process-backups=0", environment={"RUNTIME_TOOL_ATTEMPT": "1"})
+                tool.ask("aim v2", "aimed")
+                self.assertIn("ended stop ok", tool.step("stop"))
+                with open(world.home / "data/state.db/LOCK", "w", encoding="ascii") as lock:
+                    fcntl.flock(lock, fcntl.LOCK_EX if before == "reinit" else fcntl.LOCK_UN)
+                    self.assertIn("ended reinit ok", tool.step("reinit"))
+                    fcntl.flock(lock, fcntl.LOCK_EX)
+                    self.assertIn(said, tool.ask("step start", "ended", "progress it is not started"))
+                    self.assertEqual(world.called(), ["stop", "reinit"])
+
+    def test_a_program_that_holds_the_databases_only_delays_the_start(self):
+        """Without an installation it is a stranger. After one it is taken for the node, until it exits."""
+        for steps, said in ((["stop"], "progress it is not started"), (["stop", "reinit"], "changed starting")):
+            with self.subTest(steps), World() as world:
+                (world.home / "data/state.db").mkdir(parents=True)
+                world.agent.chmod(0o700)
+                health = world.script("health", f"grep -q start '{world.calls}'")
+                tool = world.commands(f"--process-home={world.home}", f"--command-health={health}")
+                for step in steps:
+                    self.assertIn(f"ended {step} ok", tool.step(step))
+                with open(world.home / "data/state.db/LOCK", "w", encoding="ascii") as lock:
+                    fcntl.flock(lock, fcntl.LOCK_EX)
+                    tool.ask("step start", said)
+                    self.assertNotIn("start", world.called())
+                self.assertIn("ended start ok", tool.until("ended"))
+
     def test_a_node_that_is_still_exiting_is_waited_for(self):
         """Many a stop command only sends a signal."""
         with World() as world:

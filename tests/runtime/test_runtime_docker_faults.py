@@ -4,6 +4,7 @@ never. What a real one does is for tests/runtime/test_runtime_docker.py.
     RUNTIME_TOOL=build/dev/tests/runtime_tool python3 -m tests.runtime.test_runtime_docker_faults [TEST...]
 """
 import copy
+import fcntl
 import json
 import os
 import random
@@ -121,6 +122,35 @@ class Case(unittest.TestCase):
         for word in words:
             self.assertIn(word, ended)
         self.assertEqual(tool.quit(), 0)
+
+
+class Home(Case):
+    def setUp(self):
+        super().setUp()
+        self.home = Path(self.folder, "home")
+        (self.home / "data/state.db").mkdir(parents=True)
+        (self.home / "data/state.db/LOCK").touch()
+
+    def test_a_paused_container_is_no_stranger(self):
+        paused = {**INSPECTED, "State": {**INSPECTED["State"], "Status": "paused", "Running": True, "Paused": True}}
+        self.engine.rules = [("/containers/node/json", answer(200, paused))]
+        tool = self.tool(f"--process-home={self.home}")
+        tool.until("changed down")
+        with open(self.home / "data/state.db/LOCK", "w", encoding="ascii") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            tool.step("start")
+        self.assertTrue([line for line in self.engine.lines if line.endswith("/unpause")], tool.lines)
+
+    def test_a_backup_names_the_image(self):
+        tool = self.tool(f"--process-home={self.home}")
+        tool.ask("aim node:v2", "aimed")
+        self.assertIn(" ok ", tool.step("stop"))
+        tool.step("reinit")  # this Engine creates nothing, but the backup comes first
+        conf = Path(self.folder, "agent.conf")
+        conf.write_text(f"[runtime]\ndriver = docker\n[process]\nhome = {self.home}\n")
+        words = [TOOL, "backup", "list", "--json", f"--config={conf}"]
+        listed = json.loads(subprocess.run(words, capture_output=True, check=True).stdout.splitlines()[0])["backups"]
+        self.assertEqual([one["version"] for one in listed], [INSPECTED["Image"]], tool.lines)
 
 
 class Upgrades(Case):

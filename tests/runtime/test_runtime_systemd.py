@@ -395,7 +395,7 @@ class Faults(Case):
         self.fails(tool, "stop", "systemd did not answer about node.service")
 
     def restart_bus(self, tool):
-        """The tool is held meanwhile, or it could find a bus on which the stand-in has no name yet."""
+        """The tool is held in the meantime, or it could find a bus on which the stand-in has no name yet."""
         tool.process.send_signal(signal.SIGSTOP)
         try:
             self.bus.start()
