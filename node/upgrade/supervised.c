@@ -126,6 +126,17 @@ static bool might_be_past(const struct agent *agent)
     return !is_expected && !facts->says_so && facts->signed_to + 1 < height;
 }
 
+/* Saves the record of a finished upgrade again if upgrade-info.json is newer although the node is past
+ * that height, as after a restore by hand. The file would pass for a new request otherwise. */
+static void outdate_restored_request(struct agent *agent)
+{
+    const struct switch_record record = agent->upgrade->at_height.record;
+    const struct feed_own *own = agent_get_own_node(agent);
+    if (record.stage == SWITCH_DONE && own->answers && own->latest.n > record.plan.height &&
+        switch_record_precedes_request(agent_dir(agent), agent->upgrade->program.tree.home))
+        (void)!save_record(agent, &record, NULL);
+}
+
 void supervised_add_facts(struct agent *agent)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
@@ -134,6 +145,7 @@ void supervised_add_facts(struct agent *agent)
     if (switch_record_is_unfinished(record) && !height_is_switching(&at_height->machine) &&
         has_node_passed(agent))
         abandon_switch(agent);
+    outdate_restored_request(agent);
     bool has_given_up = at_height->trial.plan.height > 0 && facts->node == HEIGHT_NODE_ENDS &&
                         runtime_health(agent->runtime) == RUNTIME_DOWN &&
                         runtime_has_exited(agent->runtime);

@@ -122,6 +122,19 @@ class Switch(Scripted):
         self.bring(NEW)
         self.assert_upgraded()
 
+    def test_a_restored_file_is_no_new_request(self):
+        """Only a file that is newer than the agent's record lets a line in the log repeat the switch."""
+        self.bring(NEW)
+        self.agent.start().runs()
+        self.schedule()
+        self.cross()
+        self.assert_upgraded()
+        request, record = self.home / "data/upgrade-info.json", self.agent.dir / "height.json"
+        self.net.wait_height(self.net.height() + 3)
+        request.touch()
+        poll(lambda: record.stat().st_mtime_ns >= request.stat().st_mtime_ns, "the record is saved again")
+        self.assertEqual(self.list_installed(), [NEW])
+
     def test_a_missing_version_then_a_broken_one_then_a_good_one(self):
         self.write_script("broken", 'echo "panic: a fault of this version"; exit 2')
         self.bring("good")
