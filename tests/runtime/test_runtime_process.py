@@ -657,6 +657,7 @@ class Death(unittest.TestCase):
         for step in self.STEPS[first:-1]:
             line = self.one(tool, step)
             self.assertTrue(line and " failed " not in line, (step, tool.lines))
+        wait_for(home.running, "a node runs")  # it can have adopted a child that was about to exit unexecuted, and then starts another
         tool.quit()
 
     def at_point(self, point):

@@ -399,6 +399,8 @@ class VersionCopy(Case):
                     (host.home / ".stagger-reserve").unlink()
                     agent.say(f"synced {'yes' if is_in_sync else 'no'}\ntrial no\nsupervise")
                     wait_for((host.home / ".stagger-reserve").exists, "the upkeep has begun")
+                    if is_in_sync:  # an agent that exits gives up the new copy
+                        wait_for(lambda saved=saved: not saved.exists(), "the copy is replaced")
                 host.end_node()
                 self.assertEqual(saved.exists(), not is_in_sync)
 
