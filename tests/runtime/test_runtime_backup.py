@@ -11,6 +11,7 @@ import stat
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
@@ -215,6 +216,8 @@ class Turn(unittest.TestCase):
                 self.assertIn(" ok ", tool.step("start"))
                 restored = tool.step("restore")
                 self.assertIn("data-replaced-", restored)
+                second = int(time.time())  # copies are ordered by the seconds in their names
+                wait_for(lambda second=second: time.time() > second + 1.05, "the next turn has a later second")
             last = restored.rpartition(" ")[2]
             copies = lambda: sorted(p.name for p in home.home.glob("data-[br]*"))  # noqa: E731
             wait_for(lambda: len(copies()) == 2, "two are left")
