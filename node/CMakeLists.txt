@@ -112,6 +112,7 @@ add_library(stagger_node STATIC
     base/readers.c
     base/reason.c
     base/rights.c
+    base/rights_copy.c
     base/rights_owner.c
     base/sandbox.c
     base/secret.c
@@ -307,6 +308,7 @@ add_library(stagger_node STATIC
     home/cosmovisor.c
     home/halt_settings.c
     home/mempool.c
+    home/node_user.c
     home/owner.c
     home/places.c
     home/signing_state.c
@@ -384,6 +386,7 @@ add_library(stagger_node STATIC
     setup/old_unit.c
     setup/process.c
     setup/program.c
+    setup/protect.c
     setup/role.c
     setup/service.c
     setup/shell_words.c

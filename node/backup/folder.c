@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/rights.h"
 #include "node/backup/tree.h"
 #include "node/backup/outside.h"
 #include "node/home/places.h"
@@ -70,17 +71,27 @@ struct mark_owner backup_owner(const struct backup *backup, const char *path)
                                .shares_place = !is_in_home && !place_is_within(path, backup->data)};
 }
 
+/* Reads the mark of a backup. Root does that for a folder of root's, such as a copy that was made with sudo. Returns false, with
+ * errno EACCES if the backup is closed to this user. */
+static bool read_backup_mark(int folder, const char *name, struct mark *mark)
+{
+    char path[PATH_MAX + sizeof MARK_NAME];
+    struct stat about;
+    bool is_roots = fstatat(folder, name, &about, AT_SYMLINK_NOFOLLOW) == 0 && about.st_uid == 0;
+    RIGHTS_OF(is_roots ? (struct rights_owner){.uid = 0} : rights_find_present());
+    snprintf(path, sizeof path, "%s/" MARK_NAME, name);
+    errno = 0;
+    return faccessat(folder, path, R_OK, AT_EACCESS) == 0 && marked_read(folder, name, mark);
+}
+
 /* Several nodes, even of different users, can share a folder of backups. A mark whose data folder no longer exists is from a home that
  * has moved, and not from a different node. */
 bool backup_belongs_to_other_node(const struct backup *backup, int folder, const char *name)
 {
     struct mark mark;
-    char path[PATH_MAX + sizeof MARK_NAME];
-    snprintf(path, sizeof path, "%s/" MARK_NAME, name);
-    if (faccessat(folder, path, R_OK, AT_EACCESS) != 0 && errno == EACCES)
-        return true;
-    return marked_read(folder, name, &mark) && !disk_same(mark.data, backup->data) &&
-           (access(mark.data, F_OK) == 0 || errno == EACCES);
+    if (!read_backup_mark(folder, name, &mark))
+        return errno == EACCES;
+    return !disk_same(mark.data, backup->data) && (access(mark.data, F_OK) == 0 || errno == EACCES);
 }
 
 bool backup_might_be_of_other_node(const struct backup *backup, const char *path)

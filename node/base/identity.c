@@ -4,6 +4,7 @@
 
 #include "node/base/identity.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
@@ -14,7 +15,12 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/launch.h"
 #include "proto/base/process.h"
+
+#define PROC_PATH_MAX 64
+#define STATUS_BYTES 1024 /* of /proc/PID/status, beyond the ids */
+#define COMMAND_BYTES 1024
 
 void boot_id_read(char boot[BOOT_ID_MAX])
 {
@@ -34,6 +40,49 @@ bool identity_of(pid_t pid, struct identity *identity)
     identity->start = about.start;
     boot_id_read(identity->boot);
     return true;
+}
+
+/* Reads the real and the effective id after `label` in the text of /proc/PID/status. */
+static bool read_ids(const char *status, const char *label, unsigned long ids[2])
+{
+    const char *line = strstr(status, label);
+    char *rest = NULL;
+    if (!line)
+        return false;
+    ids[0] = strtoul(line + strlen(label), &rest, 10);
+    ids[1] = strtoul(rest, NULL, 10);
+    return true;
+}
+
+/* Such a program can make its owner the real user too, as sudo does. Where the program cannot be seen, the caller's group gives
+ * away those of root's. */
+bool identity_find_user(pid_t pid, uid_t *user)
+{
+    char path[PROC_PATH_MAX], status[STATUS_BYTES];
+    unsigned long users[2], groups[2];
+    struct stat program;
+    snprintf(path, sizeof path, "/proc/%ld/status", (long)pid);
+    if (!disk_text(path, status, sizeof status) || !read_ids(status, "\nUid:", users) ||
+        !read_ids(status, "\nGid:", groups) || users[0] != users[1])
+        return false;
+    *user = (uid_t)users[0];
+    snprintf(path, sizeof path, "/proc/%ld/exe", (long)pid);
+    if (stat(path, &program) == 0)
+        return (program.st_mode & S_ISUID) == 0;
+    return *user != 0 || groups[0] == 0;
+}
+
+bool identity_looks_like_node(pid_t pid)
+{
+    char path[PROC_PATH_MAX], line[COMMAND_BYTES];
+    snprintf(path, sizeof path, "/proc/%ld/cmdline", (long)pid);
+    int OPENED file = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t size = read(file, line, sizeof line - 1);
+    line[size > 0 ? size : 0] = '\0';
+    for (ssize_t i = 0; i + 1 < size; i++)
+        if (line[i] == '\0')
+            line[i] = ' ';
+    return launch_is_node(line);
 }
 
 static bool has_ended(int process)

@@ -29,6 +29,13 @@ void boot_id_read(char boot[BOOT_ID_MAX]);
 /* Who has that number now; false: nobody. */
 bool identity_of(pid_t pid, struct identity *identity);
 
+/* Finds the user whose process this is. Returns false if it has ended, or is not one user's alone: anyone can start a set-user-ID
+ * program with arguments and open files of their choice. */
+bool identity_find_user(pid_t pid, uid_t *user);
+
+/* Returns whether the command line of a process is that of a node, such as `gaiad start`. */
+bool identity_looks_like_node(pid_t pid);
+
 /* A descriptor that becomes readable when the process ends (pidfd), or -1: it has ended. */
 int identity_open(const struct identity *identity);
 

@@ -61,9 +61,10 @@ static bool make_folder(int above, const char *name)
 {
     const struct rights_owner user = rights_find_present();
     RIGHTS_OF(rights_find_namer(above));
-    return mkdirat(above, name, S_IRWXU) == 0 &&
-           (geteuid() == user.uid ||
-            fchownat(above, name, user.uid, user.gid, AT_SYMLINK_NOFOLLOW) == 0);
+    if (mkdirat(above, name, S_IRWXU) != 0)
+        return false;
+    int OPENED made = open_without_link(above, name); /* the parent's owner can exchange it */
+    return geteuid() == user.uid || fchown(made, user.uid, user.gid) == 0;
 }
 
 /* Calls unlinkat() as the user who can change the folder `above`. A missing entry counts as

@@ -15,6 +15,7 @@
 
 #include "node/base/disk.h"
 #include "node/base/rights.h"
+#include "proto/base/input.h"
 
 #define KEPT_MAX 4
 #define COPY_BYTES_MAX ((size_t)16 << 20)
@@ -53,7 +54,7 @@ int named_open_file(const char *path)
 {
     const struct kept_file *kept = find_kept_file(path);
     if (!kept)
-        return open(path, READ_FLAGS);
+        return input_open(path, READ_FLAGS);
     (void)lseek(kept->fd, 0, SEEK_SET);
     return fcntl(kept->fd, F_DUPFD_CLOEXEC, 0);
 }

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/identity.h"
 #include "node/base/launch.h"
 #include "proto/base/input.h"
 
@@ -147,15 +148,6 @@ static bool read_proc_words(const char *pid, const char *file, struct words *wor
     return count > 0;
 }
 
-static bool is_node_command(const struct words *args)
-{
-    char line[1024] = "";
-    size_t used = 0;
-    for (char *const *at = args->list; *at && used < sizeof line - 1; at++)
-        used += (size_t)snprintf(line + used, sizeof line - used, "%s%s", used ? " " : "", *at);
-    return launch_is_node(line);
-}
-
 static bool is_within(const char *path, const char *folder)
 {
     size_t length = strlen(folder);
@@ -205,15 +197,41 @@ static bool is_started_with_home(const char *process, const char *program, const
     return realpath(path, real) && strcmp(real, home) == 0;
 }
 
+/* Returns whether a user owns the home or the node's data in it. */
+static bool is_user_of_home(uid_t user, const char *home)
+{
+    static const char *const parts[] = {"", "/data", "/data/priv_validator_state.json"};
+    char path[2 * PATH_MAX];
+    struct stat about;
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
+        snprintf(path, sizeof path, "%s%s", home, parts[i]);
+        if (stat(path, &about) == 0 && about.st_uid == user)
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether a process can be this home's node. Anyone can choose a command line and open a file, so it has to be of the node's
+ * user; or it is root's or our own user's, and has files of the home open. */
+static bool is_process_believed(pid_t pid, const char *home, const struct node_open_files *files)
+{
+    uid_t user;
+    return identity_find_user(pid, &user) &&
+           (is_user_of_home(user, home) || (files->is_of_home && (user == 0 || user == geteuid())));
+}
+
 /* Records the options of a process if it is this home's node. Of a different user's process, only the command line can be read. */
 static void read_process_options(const char *pid, const char *home, struct words *args,
                                  struct words *more)
 {
     char process[64];
     struct node_open_files files;
+    const pid_t number = (pid_t)strtol(pid, NULL, 10);
     snprintf(process, sizeof process, "/proc/%.20s", pid);
     if (!read_proc_words(pid, "cmdline", args) ||
-        (!node_options_read_open_files(process, home, &files) && !is_node_command(args)))
+        (!node_options_read_open_files(process, home, &files) &&
+         !identity_looks_like_node(number)) ||
+        !is_process_believed(number, home, &files))
         return;
     const char *program = launch_base_name(args->list[0]);
     more->list[0] = NULL;

@@ -5,7 +5,7 @@
  * Hyphens and underscores mean the same. The options of a running node override
  * those configured for its next start, and the place of its open databases overrides both. They are
  * remembered while the node is down, as during a backup. If it has not run, its flags and variables
- * are those of process.args, or of its unit.
+ * are those of process.args, or of its unit. The processes of other users do not count.
  */
 #ifndef STAGGER_NODE_BASE_NODE_OPTIONS_H
 #define STAGGER_NODE_BASE_NODE_OPTIONS_H

@@ -38,7 +38,9 @@ struct rights_user {
 
 static pthread_mutex_t users_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct rights_user *users;
-static bool dropped;
+static bool dropped, are_scopes_optional;
+static _Atomic bool has_passed_over;
+static uid_t only_user_of_children; /* 0: any */
 
 /* --- users --- */
 
@@ -246,9 +248,17 @@ static void leave_terminal(void)
         (void)ioctl(terminal, TIOCNOTTY);
 }
 
+void rights_limit_children(uid_t user)
+{
+    only_user_of_children = user;
+}
+
 /* The right to search lets execve(2) reach a program below a closed folder, and ends there. */
 bool rights_seal_child(void)
 {
+    errno = EPERM;
+    if (has_passed_over || (only_user_of_children != 0 && geteuid() != only_user_of_children))
+        return false;
     if (!rights_are_reduced())
         return true;
     const struct rights_owner user = rights_find_present();
@@ -261,15 +271,24 @@ bool rights_seal_child(void)
 
 /* --- scopes --- */
 
-/* Switches this thread to that user, or exits the process with a message. */
+void rights_set_optional(bool is_optional)
+{
+    are_scopes_optional = is_optional;
+    has_passed_over = has_passed_over && is_optional;
+}
+
+/* Switches this thread to that user. If that fails, it exits the process with a message, unless scopes are optional. */
 static void switch_or_exit(struct rights_owner owner)
 {
     struct fault fault;
     int before = errno;
-    if (!rights_lower(owner, &fault)) {
+    bool has_switched = rights_lower(owner, &fault);
+    if (!has_switched && !are_scopes_optional) {
         fprintf(stderr, "stagger: %s\n", fault.text);
         _exit(1);
     }
+    if (!has_switched)
+        has_passed_over = true;
     errno = before;
 }
 

@@ -12,7 +12,7 @@
  *
  * A child of spawn_run() keeps for good what its thread is at that moment. In a process that was not started as root, or that has
  * dropped its rights, all of this does nothing. A scope that cannot be entered ends the process with a message, as nothing must
- * continue with the wrong rights.
+ * continue with the wrong rights; but see rights_set_optional().
  *
  * While a thread is lowered, its real user stays root, so that the other user cannot signal or trace it. access(2) asks about the
  * real user: use disk_allows().
@@ -29,7 +29,7 @@ struct rights_owner {
     uid_t uid; /* 0: root */
     gid_t gid; /* counts only for a user that the system does not list */
     /* The path lies below a folder that is closed to its owner, as a container's volume does. The thread then keeps the right to search
-     * and read, and loses the right to write. */
+     * and read, and loses the right to write. What it reads has to pass rights_may_copy(). */
     bool is_shut_out;
 };
 
@@ -41,8 +41,12 @@ struct rights_owner rights_find_controller(const char *path);
  * the file's folder counts, and not its present owner. */
 struct rights_owner rights_find_writer(const char *path);
 
+/* Returns the first user other than root who owns the path, or a folder or link on the way to it. That user can put a different file
+ * of root's in its place, so this is as whom a program is run. Returns root if the path is root's alone. */
+struct rights_owner rights_find_replacer(const char *path);
+
 /* Returns the user as whom to access the agent's folder `dir`: its owner, or root if the folder is
- * missing or its journal.lock is root's. */
+ * missing, or if root has written its journal.lock under that name. */
 struct rights_owner rights_find_agent(const char *dir);
 
 /* Returns the user that this thread acts as. */
@@ -51,10 +55,14 @@ struct rights_owner rights_find_present(void);
 /* Returns the user who has started the process. */
 uid_t rights_find_caller(void);
 
-/* Returns whether the open `file` can be copied to where this thread's user can read it. That is
- * always so unless the thread has CAP_DAC_READ_SEARCH (is_shut_out). Then it must be the user's
- * own, or world-readable in the user's open `folder` (-1: none). Sets errno if not. */
+/* Returns whether the open `file` can be copied to where this thread's user can read it. That is always so unless the thread has
+ * CAP_DAC_READ_SEARCH (is_shut_out). Then it must be that user's own, one that the user could read if only the folders above the
+ * user's were open, or part of the copy of rights_admit_copy(). `folder` is the one that holds it, or -1. Sets errno if not. */
 MUST_CHECK bool rights_may_copy(int folder, int file);
+
+/* Returns the rights with which to read a folder that the operator has named as a copy of the node's data: the present ones, and if
+ * the folder is root's, the right to read what root has put into it. Only the latest such folder counts. */
+struct rights_owner rights_admit_copy(const char *path);
 
 /* Records the node's home and its owner, so that rights_find_runner() recognises programs in it. */
 void rights_note_home(const char *home, struct rights_owner owner);
@@ -63,9 +71,9 @@ void rights_note_home(const char *home, struct rights_owner owner);
  * home if `usual` is root and the program or script lies in that home. */
 struct rights_owner rights_find_runner(char *const *argv, struct rights_owner usual);
 
-/* Records a folder of root's that the operator has specified for the node's files, such as that of
- * the backups. Its entries are then created and removed as root (rights_find_namer()). */
-void rights_admit_folder(const char *path);
+/* Records a folder of root's or of a third user that the operator has specified for the node's files, such as that of the backups.
+ * Its entries are then created and removed as root (rights_find_namer()). Returns false if a link of a different user leads there. */
+bool rights_admit_folder(const char *path);
 
 /* Returns the user as whom entries of an open folder are created, renamed and removed: root in the
  * folder of rights_admit_folder(), and otherwise the present user. */
@@ -85,6 +93,14 @@ MUST_CHECK bool rights_drop(struct rights_owner owner, struct fault *fault);
 /* Switches this thread's effective user to `owner` until further notice; the real user stays root.
  * Does nothing unless rights_can_be_root(). */
 MUST_CHECK bool rights_lower(struct rights_owner owner, struct fault *fault);
+
+/* Says whether a scope that root cannot enter is passed over, as in a container without CAP_SETUID. That is for a process that only
+ * reads. Once one was passed over, no child process starts. Call it before there are other threads. */
+void rights_set_optional(bool is_optional);
+
+/* Lets child processes start only as this user from now on, and with RIGHTS_NO_USER not at all. */
+#define RIGHTS_NO_USER ((uid_t)-1)
+void rights_limit_children(uid_t user);
 
 /* Makes the thread's reduced rights permanent in a child process, and detaches it from root's
  * terminal. It is safe between fork and exec. Returns false with errno. */

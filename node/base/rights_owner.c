@@ -28,6 +28,7 @@ enum walk_end {
 struct walk {
     enum walk_end end;
     struct rights_owner owner;
+    struct rights_owner first_user; /* on the way, other than root */
 };
 
 static struct stat admitted_folder, home_folder;
@@ -67,6 +68,7 @@ static struct walk walk_path(const char *path)
     char remaining[PATH_MAX], *rest = remaining;
     const char *name;
     struct stat about;
+    struct rights_owner first_user = {.uid = 0};
     int links = 0;
     snprintf(remaining, sizeof remaining, "%s", path);
     int OPENED here = open(*path == '/' ? "/" : ".", O_PATH | O_CLOEXEC);
@@ -74,19 +76,21 @@ static struct walk walk_path(const char *path)
         int OPENED next = openat(here, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
         if (next < 0 || fstat(next, &about) != 0)
             break;
+        if (first_user.uid == 0)
+            first_user = read_owner(&about);
         if (!S_ISLNK(about.st_mode)) {
             replace_descriptor(&here, fcntl(next, F_DUPFD_CLOEXEC, 0));
             continue;
         }
         if (about.st_uid != 0)
-            return (struct walk){WALK_FOREIGN_LINK, read_owner(&about)};
+            return (struct walk){WALK_FOREIGN_LINK, read_owner(&about), first_user};
         if (++links > LINKS_MAX || !expand_link(next, remaining, rest))
             break;
         rest = remaining;
         if (*rest == '/')
             replace_descriptor(&here, open("/", O_PATH | O_CLOEXEC));
     }
-    struct walk walk = {.end = name ? WALK_MISSING : WALK_ARRIVED};
+    struct walk walk = {.end = name ? WALK_MISSING : WALK_ARRIVED, .first_user = first_user};
     if (fstat(here, &about) == 0)
         walk.owner = read_owner(&about);
     return walk;
@@ -134,6 +138,30 @@ struct rights_owner rights_find_writer(const char *path)
     return rights_find_controller(folder);
 }
 
+struct rights_owner rights_find_replacer(const char *path)
+{
+    char folder[PATH_MAX], whole[2 * PATH_MAX];
+    const struct rights_owner controller = rights_find_controller(path);
+    if (controller.uid != 0 || !rights_can_be_root())
+        return controller;
+    bool is_relative = *path != '/' && getcwd(folder, sizeof folder);
+    snprintf(whole, sizeof whole, "%s/%s", is_relative ? folder : "", path);
+    struct rights_owner user = walk_path(whole).first_user;
+    user.is_shut_out = user.uid != 0 && is_shut_out(user, whole);
+    return user;
+}
+
+/* Returns whether the last change of a file was that root wrote it. The owner of its folder can rename or link any file of root's to
+ * this name, but that sets its ctime, which no one can set back. */
+static bool is_written_by_root(const char *path)
+{
+    RIGHTS_AS(0);
+    struct stat about;
+    return lstat(path, &about) == 0 && S_ISREG(about.st_mode) && about.st_uid == 0 &&
+           about.st_ctim.tv_sec == about.st_mtim.tv_sec &&
+           about.st_ctim.tv_nsec == about.st_mtim.tv_nsec;
+}
+
 struct rights_owner rights_find_agent(const char *dir)
 {
     char lock[PATH_MAX];
@@ -141,24 +169,9 @@ struct rights_owner rights_find_agent(const char *dir)
     if (walk.end == WALK_MISSING || walk.owner.uid == 0)
         return (struct rights_owner){.uid = 0};
     snprintf(lock, sizeof lock, "%s/" JOURNAL_LOCK, dir);
-    if (walk.end == WALK_ARRIVED && find_owner(lock).owner.uid == 0)
+    if (walk.end == WALK_ARRIVED && is_written_by_root(lock))
         return (struct rights_owner){.uid = 0};
     return walk.owner;
-}
-
-bool rights_may_copy(int folder, int file)
-{
-    struct stat above, about;
-    const struct rights_owner user = rights_find_present();
-    if (!user.is_shut_out)
-        return true;
-    if (fstat(file, &about) != 0)
-        return false;
-    if (about.st_uid == user.uid ||
-        ((about.st_mode & S_IROTH) && fstat(folder, &above) == 0 && above.st_uid == user.uid))
-        return true;
-    errno = EACCES;
-    return false;
 }
 
 void rights_note_home(const char *home, struct rights_owner owner)
@@ -195,11 +208,13 @@ struct rights_owner rights_find_runner(char *const *argv, struct rights_owner us
                : usual;
 }
 
-void rights_admit_folder(const char *path)
+bool rights_admit_folder(const char *path)
 {
     RIGHTS_AS(0);
-    if (stat(path, &admitted_folder) != 0 || admitted_folder.st_uid != 0)
+    if (stat(path, &admitted_folder) != 0 ||
+        admitted_folder.st_uid != rights_find_controller(path).uid)
         admitted_folder.st_ino = 0;
+    return admitted_folder.st_ino != 0;
 }
 
 struct rights_owner rights_find_namer(int folder)

@@ -18,6 +18,7 @@
 #include "node/backup/swap.h"
 #include "node/base/marked.h"
 #include "node/base/json_value.h"
+#include "node/base/rights.h"
 #include "node/backup/folder.h"
 
 #define PROGRESS_S 1
@@ -78,6 +79,7 @@ static struct listed describe_backup(const struct backup *backup, const char *na
     struct listed listed = {.node = {0}};
     char path[PATH_MAX];
     if (backup_find(backup, name, path, NULL)) {
+        RIGHTS_OF(rights_admit_copy(path));
         listed.node = backup_facts_read(path);
         (void)marked_read(AT_FDCWD, path, &listed.mark);
     }
@@ -289,6 +291,18 @@ static void warn_of_wal(const char *path)
     print_line(stderr, "warning: the replaced WAL will be in %s", path);
 }
 
+/* Checks and restores the requested backup, which can be a copy that root has made by hand. */
+static bool restore_copy(const struct backup *backup, const struct restore_request *request,
+                         struct restore_result *result, struct fault *fault)
+{
+    char path[PATH_MAX];
+    if (!backup_name_check(request->name, NULL) || !backup_find(backup, request->name, path, NULL))
+        *path = '\0';
+    RIGHTS_OF(rights_admit_copy(path));
+    return (request->is_forced || check_databases(backup, request->name, fault)) &&
+           restore_run(backup, request, result, fault);
+}
+
 static int restore(struct command_call *call)
 {
     const struct wishes *wishes = call->wishes;
@@ -307,8 +321,7 @@ static int restore(struct command_call *call)
     if (has_signed_later_round(backup.tree.home))
         request.announce_wal = warn_of_wal;
     if ((strcmp(name, LATEST) == 0 && !find_latest(&backup, name, &call->fault)) ||
-        (!wishes->force && !check_databases(&backup, name, &call->fault)) ||
-        !restore_run(&backup, &request, &result, &call->fault))
+        !restore_copy(&backup, &request, &result, &call->fault))
         return COMMAND_USAGE;
     print_restored(&backup, name, &result);
     return COMMAND_DONE;
@@ -364,15 +377,14 @@ static const struct command_option options[] = {
 
 static struct command_needs list_needs(const struct command_call *call)
 {
-    (void)call;
-    return (struct command_needs){.backups = true};
+    return (struct command_needs){.backups = true, .root = call->command->bit == FOR_RESTORE};
 }
 
 static const struct command_input input = {
     .options = options,
     .settings =
         (const enum setting[]){SETTING_PROCESS_HOME, SETTING_PROCESS_NAME, SETTING_PROCESS_BACKUPS,
-                               SETTING_PROCESS_BACKUP_DIR, SETTING_COUNT},
+                               SETTING_PROCESS_BACKUP_DIR, SETTING_PROCESS_USER, SETTING_COUNT},
     .wishes = sizeof(struct wishes),
     .rights = COMMAND_AS_HOME_OWNER,
     .list_needs = list_needs};
@@ -380,7 +392,7 @@ static const struct command_input input = {
 static const struct command commands[] = {
     {"backup list",
      "Prints the backups of the node's data, the oldest first, each with its version, its height, and\nwhether the validator was signing. In a pipe only the names are on standard output.",
-     list, .input = &input, .bit = FOR_LIST},
+     list, .input = &input, .bit = FOR_LIST, .only_asks = true},
     {"backup make",
      "Makes a backup of the node's data, as a turn does before it installs a new version: "
      "without\npriv_validator_state.json. Refused while a node is running.",

@@ -121,16 +121,16 @@ static const struct command topics[] = {
      "Compares the nodes, and shows where they disagree. For each: chain id, latest block and its "
      "age,\nwhether it is catching up, version, its validator and the validator's voting power. "
      "Exit status\n3 if none of them can be trusted.",
-     run, &input, .bit = STATUS},
+     run, &input, .bit = STATUS, .only_asks = true},
     {"chain validators",
      "Lists all validators: whether each is in the set and signed the last block, how many are "
      "ACTIVE\nand in the set, and how far that is above min_validators.",
-     run, &input, .bit = VALIDATORS},
+     run, &input, .bit = VALIDATORS, .only_asks = true},
     {"chain plan",
      "Shows the current and the next upgrade plan, the files it names, and who has not voted YES.",
-     run, &input, .bit = PLAN},
+     run, &input, .bit = PLAN, .only_asks = true},
     {"chain properties", "Shows KIRA's network properties and execution fees.", run, &input,
-     .bit = PROPERTIES},
+     .bit = PROPERTIES, .only_asks = true},
     {0}};
 
 static const struct command_family family = {

@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <errno.h>
 
 #include "node/genesis/scratch.h"
 #include "proto/base/input.h"
@@ -21,13 +20,10 @@
 static int report_command_result(const struct command_call *call, int status)
 {
     const char *name = call->command->name;
-    bool is_denied = rights_are_reduced() && strstr(call->fault.text, strerror(EACCES));
-    if (status != COMMAND_DONE && *call->fault.text)
+    if (status != COMMAND_DONE && *call->fault.text) {
         stderr_say(name, "%s", call->fault.text);
-    if (status != COMMAND_DONE && is_denied)
-        stderr_say(name,
-                   "note: root works here as the user %s, who owns the node's or the agent's files",
-                   rights_name_user(rights_find_present()));
+        command_explain_rights(call);
+    }
     if (status != COMMAND_DONE || (fflush(stdout) == 0 && !ferror(stdout)))
         return status;
     stderr_say(name, "standard output cannot be written to");
@@ -123,6 +119,7 @@ int command_do(const struct command *command, int argc, char **argv)
         .command = command, .argc = argc, .argv = argv, .wishes = calloc(1, input->wishes + 1)};
     assert(call.wishes && input->rights != COMMAND_RIGHTS_UNSET);
     int status = COMMAND_DONE; /* after the help */
+    rights_set_optional(true); /* only the command line tells whether it is a question */
     if (command_read(&call) && command_settle_rights(&call))
         status = command->run(&call);
     else if (*call.fault.text)

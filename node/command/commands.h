@@ -39,8 +39,8 @@ struct command_option {
     struct value_rule rule;
 };
 
-/* As whom a command works when root has typed it. Whatever is chosen, a configuration that another user can write is obeyed as that user.
- * There is no default: command_do() stops at a command that leaves this out. */
+/* As whom a command works when root has typed it. Whatever is chosen, a configuration that another user can write is obeyed as that user,
+ * unless the command only asks. There is no default: command_do() stops at a command that leaves this out. */
 enum command_rights {
     COMMAND_RIGHTS_UNSET,
     COMMAND_AS_CALLER, /* it touches nothing of a node but the files that the caller names */
@@ -58,6 +58,7 @@ struct command_needs {
     bool root;           /* it needs root for a while, so the rights are only lowered */
     bool backups;        /* it writes to process.backup_dir */
     bool binaries;       /* it writes to cosmovisor's folders */
+    bool only_asks;      /* with these options it is like a command with `only_asks` */
     bool no_data;        /* it changes no data, so it makes no difference as whom the node runs */
 };
 
@@ -100,6 +101,8 @@ struct command {
     uint32_t bit;        /* which of the options are for it */
     const char *operand; /* "NAME": the words that are no options, */
     int least, most;     /* and how many of them there are */
+    /* It changes nothing, and tells only its caller what it reads. So no one gains by it, and the rights step never refuses it. */
+    bool only_asks;
     /* Instead of all but the name: commands with a first word in common. */
     const struct command_family *family;
 };
@@ -115,6 +118,9 @@ MUST_CHECK bool command_read(struct command_call *call);
 /* The step between reading and working: gives the process the rights that the command's input names. False with a fault: they cannot be
  * had, and the command must not begin. */
 MUST_CHECK bool command_settle_rights(struct command_call *call);
+
+/* Prints a note if the command has failed for lack of rights that root has given up: as whom it has worked, why, and what changes that. */
+void command_explain_rights(const struct command_call *call);
 
 /* Takes the value of an option, as it was given on the command line, into wishes. */
 MUST_CHECK bool options_take(const struct command_option *option, void *wishes, const char *value,

@@ -105,7 +105,7 @@ const struct command command_ok_to_stop = {
     "Asks the agent whether a turn could start now (on a chain without a pause: within minutes). "
     "It\nreserves nothing, so do not stop the node because it says yes: `stagger pause --wait` "
     "waits for\nthe turn and takes it. Exit status 0: yes; 1: no, and why; 3: no agent answered.",
-    tell_verdict, .input = &verdict_input};
+    tell_verdict, .input = &verdict_input, .only_asks = true};
 
 /* --- explain --- */
 
@@ -155,7 +155,8 @@ const struct command command_explain = {
     .run = explain,
     .input = &input,
     .operand = "[EPOCH]",
-    .most = 1};
+    .most = 1,
+    .only_asks = true};
 
 /* --- turns --agent --- */
 

@@ -240,9 +240,10 @@ static const struct command commands[] = {
      .run = run, .input = &secret, .bit = IMPORT, .operand = "NAME", .most = COMMAND_WORDS_MAX},
     {"keys show",
      "stagger keys show NAME prints the addresses and the public key. It needs no passphrase.",
-     .run = run, .input = &public, .bit = SHOW, .operand = "NAME", .most = COMMAND_WORDS_MAX},
+     .run = run, .input = &public, .bit = SHOW, .only_asks = true, .operand = "NAME",
+     .most = COMMAND_WORDS_MAX},
     {"keys list", "stagger keys list prints the names and addresses of all keys.", .run = run,
-     .input = &public, .bit = LIST, .most = COMMAND_WORDS_MAX},
+     .input = &public, .bit = LIST, .only_asks = true, .most = COMMAND_WORDS_MAX},
     {"keys delete", "stagger keys delete NAME deletes the key after asking for confirmation.",
      .run = run, .input = &public, .bit = DELETE, .operand = "NAME", .most = COMMAND_WORDS_MAX}};
 

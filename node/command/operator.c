@@ -325,4 +325,7 @@ const struct command command_wait = {
     "Waits until this validator is in the given state, and shows progress; for a unit's ExecStop, "
     "or\nfor ansible. Exit status 0: it is; 4: it cannot reach that state any more, or not within "
     "the\ntime; 3: no agent answered.",
-    say, &input, .bit = WAIT};
+    say,
+    &input,
+    .bit = WAIT,
+    .only_asks = true};

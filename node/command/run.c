@@ -16,6 +16,7 @@
 #include "node/base/lean.h"
 #include "node/base/stderr.h"
 #include "node/driver/remedy.h"
+#include "node/home/node_user.h"
 #include "node/keys/account_open.h"
 #include "node/notify/notify.h"
 #include "node/setup/install.h"
@@ -28,6 +29,7 @@
 #define COMMAND "run"
 #define LEAN_FIRST_MS 5000 /* when the start is over, as a rule */
 #define LEAN_MS 60000
+#define NODE_USER_MS 5000
 #define VERSIONS_MAX 1000 /* of the settings, by SIGHUP */
 
 struct run {
@@ -158,6 +160,21 @@ static int on_lean(zloop_t *loop, int timer, void *owner)
     return 0;
 }
 
+/* --- the node's user --- */
+
+/* Remembers as whom the node runs. An agent that was started as root becomes root again if the node does run so, since no other user
+ * could back up its data. */
+static int on_node_user_due(zloop_t *loop, int timer, void *owner)
+{
+    const struct run *run = owner;
+    struct fault fault;
+    (void)loop, (void)timer;
+    if (home_record_node_user(run->settings[0]) &&
+        !rights_lower((struct rights_owner){.uid = 0}, &fault))
+        on_say(owner, LEVEL_UNUSUAL, fault.text);
+    return 0;
+}
+
 /* --- life --- */
 
 static bool open_all(struct run *run, struct fault *fault)
@@ -222,6 +239,9 @@ static enum command_status serve(struct run *run, struct fault *fault)
         good = open_all(run, fault);
         if (good) {
             zloop_timer(run->loop, LEAN_FIRST_MS, 1, on_lean, run);
+            (void)on_node_user_due(run->loop, 0, run);
+            if (rights_can_be_root())
+                zloop_timer(run->loop, NODE_USER_MS, 0, on_node_user_due, run);
             (void)zloop_start(run->loop);
         }
         /* closing may run the loop once more: what it asks for then comes too late */
@@ -340,8 +360,8 @@ static const struct command_option options[] = {
 static struct command_needs list_needs(const struct command_call *call)
 {
     const struct wishes *wishes = call->wishes;
-    return (struct command_needs){.root = wishes->check,
-                                  /* for look_as_owner() */ .backups = true,
+    return (struct command_needs){.only_asks = wishes->check || wishes->print,
+                                  .backups = true,
                                   .binaries = !wishes->check && !wishes->print};
 }
 

@@ -6,12 +6,17 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/base/json_value.h"
 #include "node/base/shell.h"
 #include "node/command/commands.h"
 #include "node/command/setup.h"
+#include "node/home/owner.h"
 #include "node/settings/limits.h"
+#include "node/setup/access.h"
 #include "node/setup/instances.h"
 #include "node/setup/auto_updates.h"
+#include "node/setup/program.h"
+#include "node/setup/protect.h"
 #include "node/upgrade/versions.h"
 #include "proto/base/shown.h"
 
@@ -328,6 +333,19 @@ static bool propose_height_switch(struct setup *setup, struct fault *fault)
     return settings_read_flag(setup->after, SETTING_UPGRADE_AT_HEIGHT, "yes", fault);
 }
 
+/* Sets process.user in the new settings if the node runs as root in a user's home. The agent cannot see that for itself once the node
+ * and its unit are stopped. */
+static bool keep_node_root(struct setup *setup, struct fault *fault)
+{
+    const struct host_node *node = setup->node;
+    if (!node || !*node->home || !settings_is_default(setup->after, SETTING_PROCESS_USER) ||
+        access_find_controller(&setup->host, node->home).uid == 0)
+        return true;
+    bool is_root = (*node->unit && node_is_root_in_unit(&setup->host, node->unit)) ||
+                   (setup->host.root_fd < 0 && home_has_root_node(node->home));
+    return !is_root || settings_read_flag(setup->after, SETTING_PROCESS_USER, "root", fault);
+}
+
 /* Builds the new settings and their text, lists how they differ from the old ones, and adds the
  * notes about them. */
 static bool build_new_config(struct setup *setup, struct fault *fault)
@@ -346,7 +364,7 @@ static bool build_new_config(struct setup *setup, struct fault *fault)
     struct coord_policy unused;
     setup->after = answers_build_settings(&answers, fault);
     setup->text = setup->after && limits_policy(setup->after, &unused, fault) &&
-                          propose_height_switch(setup, fault)
+                          propose_height_switch(setup, fault) && keep_node_root(setup, fault)
                       ? conf_format_settings(setup->after, setup->config, fault)
                       : NULL;
     if (!setup->text)
@@ -452,6 +470,23 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
     return true;
 }
 
+/* Carries out --protect-config, which needs no node and asks nothing. */
+static bool run_config_protection(struct setup *setup, struct fault *fault)
+{
+    if (geteuid() != 0)
+        return fault_set(fault, "--protect-config: only root can do that; run this with sudo");
+    if (setup->dry_run || setup->json)
+        return fault_set(fault, "--protect-config goes with neither --dry-run nor --json");
+    if (!host_open(&setup->host, setup->root, fault))
+        return fault_within(fault, "--root");
+    bool good = protect_config(&setup->host, setup->config, setup->changes, fault);
+    for (size_t i = 0; i < json_array_size(setup->changes); i++)
+        print_line(stdout, "%s", in_list(setup->changes, i));
+    if (good && json_array_size(setup->changes) == 0)
+        print_line(stdout, "%s: only root can change it already", setup->config);
+    return good;
+}
+
 static int run_setup(struct command_call *call)
 {
     struct setup *setup = call->wishes;
@@ -463,7 +498,10 @@ static int run_setup(struct command_call *call)
     setup->differences = json_array();
     setup->notes = json_array();
     setup->next = json_array();
-    if (!resolve_config_path(setup, config, &call->fault) || !run_setup_steps(setup, &call->fault))
+    if (!resolve_config_path(setup, config, &call->fault))
+        return COMMAND_USAGE;
+    if (setup->protects_config ? !run_config_protection(setup, &call->fault)
+                               : !run_setup_steps(setup, &call->fault))
         return COMMAND_USAGE;
     *call->fault.text = '\0'; /* drops a stale error: no configuration yet, or a wrong answer */
     return setup->faults == 0 ? COMMAND_DONE : COMMAND_USAGE;
@@ -493,6 +531,9 @@ static const struct command_option options[] = {
     {"tighten", NULL,
      "give a host that was set up earlier the confinement and file rights of a new installation",
      .at = offsetof(struct setup, tighten)},
+    {"protect-config", NULL,
+     "do nothing but make the configuration root's; whoever could read it still can",
+     .at = offsetof(struct setup, protects_config)},
     {"node-home", "DIR", "home of the node, if this host has several",
      offsetof(struct setup, node_home), .take = take_filled},
     {"import", "FILE",

@@ -19,7 +19,7 @@
 
 struct setup {
     /* options; NULL: not given */
-    bool yes, dry_run, json, tighten;
+    bool yes, dry_run, json, tighten, protects_config;
     const char *root, *node_home, *user_name, *import;
     const char *config; /* its path on the host, without --root */
     bool config_is_named;

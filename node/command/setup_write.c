@@ -15,6 +15,7 @@
 #include "node/command/setup.h"
 #include "node/setup/dropin.h"
 #include "node/setup/install.h"
+#include "node/setup/protect.h"
 #include "node/setup/tighten.h"
 #include "node/setup/access.h"
 #include "node/setup/shell_words.h"
@@ -262,6 +263,9 @@ static struct conf_owner choose_config_rights(const struct setup *setup)
     struct conf_owner owner = {geteuid(), getegid(), 0644, 0};
     if (conf_has_secrets(setup->after))
         owner = conf_share_with(&setup->host, &setup->user, 0640);
+    if (owner.mode == 0600 && geteuid() == 0 && setup->tighten &&
+        access_find_controller(&setup->host, setup->config).uid != 0)
+        owner = protect_choose_rights(&setup->host, setup->config); /* its owner can be the agent */
     if (setup->config_user.uid != 0)
         owner.uid = setup->config_user.uid;
     return owner;
@@ -476,6 +480,9 @@ bool setup_write_files(struct setup *setup, struct fault *fault)
         set_folder_rights(setup);
     if (!install_account_key(setup, fault) || !write_config(setup, fault) ||
         !write_service_files(setup, fault) || !create_cosmovisor_tree(setup, fault))
+        return false;
+    if (setup->tighten && geteuid() == 0 &&
+        !protect_config(&setup->host, setup->config, setup->changes, fault))
         return false;
     tighten_list_advice(&setup->host, setup->config, setup->after, setup->notes);
     return true;

@@ -183,7 +183,7 @@ static const struct command command = {
     "Shows what is wrong and what to type, what the agent is doing and why, whose turn it is, who "
     "is\ndown, and when this validator's turn or return is expected. A terminal shows what fits, "
     "most\nurgent first; a pipe or file gets everything.",
-    show, .input = &input};
+    show, .input = &input, .only_asks = true};
 
 /* Monitoring is told of a command line that is wrong, too. */
 int command_status(int argc, char **argv)

@@ -437,4 +437,4 @@ const struct command command_turns = {
     "Computes from a node's blocks whose turn it is: who is in the queue, who has a permit, why "
     "the\nbudget is what it is, and who is down. It verifies everything that a hash or signature "
     "covers,\nand names the node if something is wrong.",
-    tell, .input = &input};
+    tell, .input = &input, .only_asks = true};

@@ -261,4 +261,4 @@ const struct command upgrade_history = {
     COMMAND,
     "Shows which versions this network has tried, and how that ended: all upgrades that this "
     "host's\nagent has seen, and others that the chain and this host's genesis know.",
-    run_upgrade_history, .input = &input};
+    run_upgrade_history, .input = &input, .only_asks = true};

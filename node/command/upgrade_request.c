@@ -471,7 +471,10 @@ const struct command upgrade_status = {
     "Shows the upgrade that comes or is in progress: whether this node is ready, how many others "
     "are,\nand who is not. While the chain is halted, for whatever reason, it shows how much voting "
     "power\nis back, and whom to call. With --node it asks the chain, and needs no agent.",
-    run_upgrade_request, &question, .bit = STATUS};
+    run_upgrade_request,
+    &question,
+    .bit = STATUS,
+    .only_asks = true};
 
 const struct command upgrade_go = {
     "upgrade go",

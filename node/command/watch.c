@@ -465,7 +465,7 @@ static const struct command command = {
     "It prints\nthe page's address; Ctrl-C ends it.\n\nWith --agent URL... it shows several agents "
     "of yours, on any chains: the version, the\nworst problem, and the next upgrade. The soonest "
     "upgrade that is not ready comes first. An agent\nhas 4 seconds to answer, or --timeout.",
-    run_watch, .input = &input};
+    run_watch, .input = &input, .only_asks = true};
 
 /* Runs `stagger watch`, after rewriting "--agent A B" as "--agent A --agent B". */
 int command_watch(int argc, char **argv)

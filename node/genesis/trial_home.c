@@ -20,6 +20,7 @@
 #include "node/base/disk.h"
 #include "node/genesis/text.h"
 #include "proto/base/encoding.h"
+#include "proto/base/input.h"
 #include "proto/base/shown.h"
 
 #define INIT_MS 300000
@@ -47,7 +48,8 @@ static bool read_key_value(const char *home, const char *file, const char *membe
     char path[SCRATCH_MAX + 80];
     const char *text = NULL;
     snprintf(path, sizeof path, "%s/config/%s", home, file);
-    json_t *json = json_load_file(path, 0, NULL);
+    int OPENED opened = input_open(path, 0);
+    json_t *json = opened < 0 ? NULL : json_loadfd(opened, 0, NULL);
     bool ok =
         json && json_unpack(json, "{s:{s:s}}", member, "value", &text) == 0 && strlen(text) < room;
     if (ok)
@@ -203,7 +205,7 @@ bool trial_report_failure(const char *log, const char *otherwise, struct fault *
                                         "Error: ", "error: ", "ERR "};
     char module[40], field[64], *text = calloc(1, CONFIG_MAX + 1);
     const char *message = NULL;
-    int OPENED fd = open(log, O_RDONLY | O_CLOEXEC);
+    int OPENED fd = input_open(log, 0);
     off_t from = lseek(fd, 0, SEEK_END) - (off_t)CONFIG_MAX;
     assert(text);
     (void)!pread(fd, text, CONFIG_MAX, from > 0 ? from : 0);

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
-#include "node/home/places.h"
 
 #define DEPTH_MAX 8
 
@@ -42,24 +41,6 @@ struct rights_owner home_find_owner(const char *home)
             return owner;
     }
     return find_part_owner(home, "cosmovisor");
-}
-
-/* A node replaces its signing state with each vote, so that file is the node's. The home's owner cannot make a file of root's, and a
- * link or a second name of one does not count. */
-bool home_has_root_node(const char *home)
-{
-    RIGHTS_AS(0);
-    char path[PATH_MAX];
-    struct stat folder, state;
-    if (!home || !rights_can_be_root())
-        return false;
-    snprintf(path, sizeof path, "%s/data/" PLACE_STATE, home);
-    if (rights_find_controller(path).uid != 0 || lstat(path, &state) != 0 ||
-        !S_ISREG(state.st_mode) || state.st_uid != 0 || state.st_nlink != 1)
-        return false;
-    snprintf(path, sizeof path, "%s/data", home);
-    return (state.st_mode & (S_IRGRP | S_IROTH)) == 0 ||
-           (stat(path, &folder) == 0 && folder.st_uid == 0);
 }
 
 /* Changes the owner of root's folders at or below `entry`, and of root's files in folders that only

@@ -9,7 +9,7 @@
  * root for NULL. */
 struct rights_owner home_find_owner(const char *home);
 
-/* Returns whether the node writes its data as root, as in many containers. Only root can then read and replace them. */
+/* Returns whether a process of root's is the node of this home right now, though a different user owns the home. */
 bool home_has_root_node(const char *home);
 
 /* Gives the user the folders below `folder` that root has made there, with their contents: versions installed with `sudo mkdir`, or

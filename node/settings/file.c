@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "node/base/shell.h"
 #include "node/settings/internal.h"
 #include "proto/base/text.h"
 #include "proto/base/input.h"
@@ -283,6 +284,7 @@ bool settings_read_text(struct settings *settings, const char *name, const char 
 /* Notes who else than root can write a file of the configuration. */
 static void note_writer(struct settings *settings, const char *path, struct rights_owner writer)
 {
+    char word[SHELL_TEXT_MAX];
     struct stat about;
     bool is_shared =
         stat(path, &about) == 0 && S_ISREG(about.st_mode) &&
@@ -291,12 +293,13 @@ static void note_writer(struct settings *settings, const char *path, struct righ
         (void)fault_set(
             &settings->unsafe,
             "%.150s can be written by other users, who could have root run their commands: `chmod go-w %.150s`",
-            path, path);
+            path, shell_quote_word(path, word));
     else if (writer.uid != 0 && settings->writer.uid != 0 && writer.uid != settings->writer.uid)
         (void)fault_set(
             &settings->unsafe,
-            "the files of the configuration belong to two users, who could run commands as each other: `chown root %.150s`",
-            path);
+            "the files of the configuration belong to two users, who could run commands as each other: read them, then `" SETTINGS_PROTECT
+            " %.200s`",
+            shell_quote_word(settings->file ? settings->file : path, word));
     else if (writer.uid != 0)
         settings->writer = writer;
 }

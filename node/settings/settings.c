@@ -19,6 +19,7 @@ static const char *const levels[] = {"debug", "info", "unusual", "broken", NULL}
 #define RUNTIME_NAME(name) #name,
 static const char *const runtimes[] = {SETTINGS_RUNTIMES(RUNTIME_NAME) NULL};
 static const char *const on_stops[] = {"leave", "stop", NULL};
+static const char *const node_users[] = {"auto", "owner", "root", NULL};
 static const char *const aways[] = {"wait", "go", NULL};
 static const char *const upgrade_modes[] = {"ask", "auto", "off", NULL};
 

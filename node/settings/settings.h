@@ -114,6 +114,9 @@ MUST_CHECK bool settings_read_text(struct settings *settings, const char *name, 
 MUST_CHECK bool settings_read_file(struct settings *settings, const char *path,
                                    struct fault *fault);
 
+/* The command that makes a configuration root's, without its last word, the file. */
+#define SETTINGS_PROTECT "sudo stagger setup --protect-config --config"
+
 /* Finds the user besides root who can write the files that were read; root if there is none. False with a fault: there are several. */
 MUST_CHECK bool settings_find_writer(const struct settings *settings, struct rights_owner *writer,
                                      struct fault *fault);

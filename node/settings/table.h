@@ -213,6 +213,9 @@ IS_PATH(PROCESS_BACKUP_DIR, "process", "backup_dir", "process-backup-dir", NULL,
         "folder of the backups; default next to the data")
 IS_PATH(PROCESS_LOG, "process", "log", "process-log", NULL, "FILE",
         "the node's log file, if the log is not in the journal, in Docker or with the agent")
+IS_CHOICE(PROCESS_USER, "process", "user", "process-user", "auto", node_users, "WHO",
+          "as whom root works in the node's home and runs the node: as the home's `owner`, or as "
+          "`root`; `auto` is root only if the node's unit or process shows that")
 
 /* [upgrade] */
 IS_CHOICE(UPGRADE_MODE, "upgrade", "mode", "upgrade-mode", "ask", upgrade_modes, "MODE",

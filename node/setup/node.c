@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "node/base/disk.h"
+#include "node/base/launch.h"
 #include "node/setup/program.h"
 #include "node/setup/unit.h"
 #include "node/setup/access.h"
@@ -135,14 +136,39 @@ static void free_argv_and_envp(char **args, char **environment)
     free(args);
 }
 
+/* Reads a service whose name can lack ".service". */
+static bool read_service(const struct host *host, const char *name, struct unit *unit)
+{
+    char whole[HOST_WORD_MAX];
+    snprintf(whole, sizeof whole, "%.200s%s", name, strstr(name, ".service") ? "" : ".service");
+    return unit_read(host, whole, unit);
+}
+
+bool node_is_root_in_unit(const struct host *host, const char *name)
+{
+    struct host_node node = {.keeper = KEEPER_UNIT};
+    struct unit unit;
+    if (!read_service(host, name, &unit))
+        return false;
+    const char *user = unit_value(&unit, "User");
+    const char *program = launch_base_name(in_list(unit.words, 0));
+    node.environment = unit_build_environment(host, &unit);
+    bool is_root = (!*user || strcmp(user, "root") == 0 || strcmp(user, "0") == 0) &&
+                   !*unit_value(&unit, "DynamicUser") &&
+                   program_find_node(host, unit.words, node.environment, &node) &&
+                   strcmp(program, node.cosmovisor ? "cosmovisor" : node.name) == 0;
+    host_node_clear(&node);
+    unit_clear(&unit);
+    return is_root;
+}
+
 void node_read_unit_command(const char *name, node_options_command_fn *take)
 {
     const struct host here = {.root_fd = -1};
     struct host_node node = {.keeper = KEEPER_UNIT};
     struct unit unit;
-    char whole[HOST_WORD_MAX], **args, **environment;
-    snprintf(whole, sizeof whole, "%.200s%s", name, strstr(name, ".service") ? "" : ".service");
-    if (!unit_read(&here, whole, &unit))
+    char **args, **environment;
+    if (!read_service(&here, name, &unit))
         return;
     node.environment = unit_build_environment(&here, &unit);
     if (program_find_node(&here, unit.words, node.environment, &node)) {

@@ -42,6 +42,10 @@ void supervisor_find(const char *process, const char *cgroup, struct host_node *
  * to take(). It is a node_options_unit_reader. */
 void node_read_unit_command(const char *unit, node_options_command_fn *take);
 
+/* Returns whether a systemd unit runs its node as root. It does not look behind a script or a wrapper such as `su`, which can change
+ * the user. */
+bool node_is_root_in_unit(const struct host *host, const char *unit);
+
 /* Converts a listen address such as "tcp://0.0.0.0:26657" to the URL that this host uses,
  * "http://127.0.0.1:26657"; "" if there is none. */
 void node_format_rpc_url(const char *listens, char out[HOST_WORD_MAX]);

@@ -371,11 +371,29 @@ static bool file_read(int fd, size_t max, char *text, size_t *size, char error[I
     return true;
 }
 
+static bool (*file_check)(int fd);
+
+void input_set_file_check(bool (*check)(int fd))
+{
+    file_check = check;
+}
+
+int input_open(const char *path, int flags)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | flags);
+    if (fd < 0 || !file_check || file_check(fd))
+        return fd;
+    int why = errno;
+    close(fd);
+    errno = why;
+    return -1;
+}
+
 bool input_file(const char *path, size_t max, bool plain_only, char **text, size_t *size,
                 char error[INPUT_ERROR_MAX])
 {
     *text = NULL;
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a pipe without a writer is empty */
+    int fd = input_open(path, O_NONBLOCK); /* a pipe without a writer is empty */
     if (fd < 0)
         return input_fail(error, "it cannot be opened: %s", strerror(errno));
     bool good = file_is_fit(fd, plain_only, error);

@@ -78,6 +78,13 @@ bool input_was_late(void);
 /* Says why reading failed: "nothing came for 10s". */
 const char *input_trouble(int wrong);
 
+/* Sets the check that every file of input_open() has to pass; it returns false with errno. That is for a process that can read more
+ * than the user for whom it works. Call it before there are other threads. */
+void input_set_file_check(bool (*check)(int fd));
+
+/* Opens a file for reading, with these further flags of open(2). Returns -1 with errno. */
+int input_open(const char *path, int flags);
+
 /* Reads a file of at most `max` bytes into memory that the caller frees; a zero byte is appended
  * that `size` does not count. plain_only refuses what is no regular file. On failure `error` holds
  * the reason without the name of the file: "it is a directory". */

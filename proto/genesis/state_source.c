@@ -82,7 +82,7 @@ static int copy_pipe_to_temporary(const char *name, int from, struct fault *faul
 
 int state_file(const char *path, struct fault *fault)
 {
-    int from = strcmp(path, "-") == 0 ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC);
+    int from = strcmp(path, "-") == 0 ? dup(STDIN_FILENO) : input_open(path, 0);
     if (from < 0)
         (void)fault_set(fault, "%s: %s", text_brief(path).text, strerror(errno));
     if (from < 0 || lseek(from, 0, SEEK_CUR) >= 0)

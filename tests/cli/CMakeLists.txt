@@ -44,6 +44,7 @@ stagger_pytest(test_untrusted_plan devnet 300 test_untrusted.py ONLY Plans)
 # --- the first configuration of a host ---
 
 stagger_pytest(test_root_rights run 600 test_root_rights.py)
+stagger_pytest(test_root_rights_evidence command 300 test_root_rights_evidence.py)
 stagger_pytest(test_setup command 600 test_setup.py EXCEPT FirstTurn)
 stagger_pytest(test_setup_takeover command 300 test_setup_takeover.py)
 stagger_pytest(test_setup_rights command 600 test_setup_rights.py)

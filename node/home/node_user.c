@@ -1,0 +1,227 @@
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* O_PATH, realpath */
+#endif
+
+#include "node/home/node_user.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/file.h"
+#include "node/base/identity.h"
+#include "node/base/lock.h"
+#include "node/home/owner.h"
+#include "node/home/places.h"
+
+#define RECORD "node-runs-as-root" /* in agent.dir; it holds process.home */
+#define FOLDER_FLAGS (O_PATH | O_DIRECTORY | O_CLOEXEC)
+#define ENTRIES_MAX 200 /* that are checked in each folder; a database can have a million */
+
+/* --- the node's process --- */
+
+/* Returns whether a process has this file open with a lock. /proc/locks cannot tell, as it names the parent of an inherited one. */
+static bool holds_lock(pid_t pid, const struct stat *file)
+{
+    char path[PATH_MAX], text[2048];
+    struct stat about;
+    snprintf(path, sizeof path, "/proc/%ld/fd", (long)pid);
+    DIR *LISTED list = opendir(path);
+    for (const char *name; (name = disk_next(list)) != NULL;) {
+        snprintf(path, sizeof path, "/proc/%ld/fdinfo/%s", (long)pid, name);
+        if (fstatat(dirfd(list), name, &about, 0) == 0 && about.st_dev == file->st_dev &&
+            about.st_ino == file->st_ino && disk_text(path, text, sizeof text) &&
+            strstr(text, "lock:"))
+            return true;
+    }
+    return false;
+}
+
+/* Returns the process that an agent has started in the open home, or 0. */
+static pid_t find_started_node(int home)
+{
+    struct identity identity;
+    struct stat about;
+    int OPENED file = openat(home, "stagger.pid", O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    bool is_held = fstat(file, &about) == 0 && about.st_nlink == 1 &&
+                   identity_read(&identity, file) && holds_lock(identity.pid, &about);
+    return is_held ? identity.pid : 0;
+}
+
+/* Opens data/ in the open home. Returns -1 for a link to a folder that is not the owner's: it can be a different node's. */
+static int open_own_data(int home, uid_t owner)
+{
+    struct stat about;
+    int data = openat(home, "data", FOLDER_FLAGS | O_NOFOLLOW);
+    if (data >= 0)
+        return data;
+    int OPENED linked = openat(home, "data", FOLDER_FLAGS);
+    return fstat(linked, &about) == 0 && about.st_uid == owner ? fcntl(linked, F_DUPFD_CLOEXEC, 0)
+                                                               : -1;
+}
+
+/* Returns the node that has locked a database in the open home, or 0. A command such as `gaiad export` is none. */
+static pid_t find_locking_node(int home, uid_t owner)
+{
+    static const char *const databases[] = {"application.db", "blockstore.db", "state.db"};
+    struct stat lock;
+    int OPENED data = open_own_data(home, owner);
+    for (size_t i = 0; i < sizeof databases / sizeof *databases; i++) {
+        int OPENED database = openat(data, databases[i], FOLDER_FLAGS | O_NOFOLLOW);
+        if (fstatat(database, "LOCK", &lock, AT_SYMLINK_NOFOLLOW) != 0 || lock.st_nlink != 1)
+            continue;
+        pid_t holder = lock_find_holder(&lock, true);
+        if (holder > 0 && identity_looks_like_node(holder))
+            return holder;
+    }
+    return 0;
+}
+
+/* Returns as whom the node of a user's home runs right now. It is NODE_USER_AUTO if none runs, or if the home is root's anyway. */
+static enum node_user observe_node_user(const char *home)
+{
+    RIGHTS_AS(0);
+    struct stat about;
+    uid_t user;
+    const uid_t owner = home_find_owner(home).uid;
+    int OPENED folder = owner == 0 ? -1 : open(home, FOLDER_FLAGS);
+    if (fstat(folder, &about) != 0 || about.st_uid != rights_find_controller(home).uid)
+        return NODE_USER_AUTO; /* the owner's link leads to someone else's home */
+    pid_t node = find_started_node(folder);
+    if (node == 0)
+        node = find_locking_node(folder, owner);
+    if (node == 0 || !identity_find_user(node, &user))
+        return NODE_USER_AUTO;
+    if (user == 0)
+        return NODE_USER_ROOT;
+    return user == owner ? NODE_USER_OWNER : NODE_USER_AUTO;
+}
+
+bool home_has_root_node(const char *home)
+{
+    return observe_node_user(home) == NODE_USER_ROOT;
+}
+
+/* --- the record --- */
+
+/* Returns agent.dir, or NULL if a user could put something else in its place. */
+static const char *find_roots_agent_dir(const struct settings *settings)
+{
+    const char *dir = settings_find_agent_dir(settings);
+    return dir && rights_can_be_root() && rights_find_replacer(dir).uid == 0 ? dir : NULL;
+}
+
+static bool has_record(const char *dir, const char *home)
+{
+    char text[PATH_MAX];
+    struct fault unused;
+    size_t size;
+    bool is_missing;
+    return dir && home && file_load(dir, RECORD, text, sizeof text, &size, &is_missing, &unused) &&
+           size == strlen(home) && memcmp(text, home, size) == 0;
+}
+
+bool home_runs_node_as_root(const struct settings *settings)
+{
+    const char *home = place_home(settings);
+    enum node_user user = (enum node_user)settings_choice(settings, SETTING_PROCESS_USER);
+    if (user == NODE_USER_AUTO)
+        user = observe_node_user(home);
+    if (user == NODE_USER_AUTO)
+        return has_record(find_roots_agent_dir(settings), home);
+    return user == NODE_USER_ROOT;
+}
+
+bool home_record_node_user(const struct settings *settings)
+{
+    const char *home = place_home(settings);
+    const enum node_user set = (enum node_user)settings_choice(settings, SETTING_PROCESS_USER);
+    const enum node_user seen = set == NODE_USER_AUTO ? observe_node_user(home) : NODE_USER_AUTO;
+    struct fault unused;
+    if (seen == NODE_USER_AUTO && set != NODE_USER_OWNER)
+        return false;
+    const char *dir = find_roots_agent_dir(settings);
+    if (dir && seen != NODE_USER_ROOT)
+        (void)file_remove(dir, RECORD);
+    else if (dir && !has_record(dir, home)) /* the next call tries again */
+        (void)!file_save(dir, RECORD, home, strlen(home), &unused);
+    return seen == NODE_USER_ROOT;
+}
+
+/* --- data that the node's user cannot open --- */
+
+/* Returns whether an entry of a folder is root's, and the present user lacks the access that a node needs. */
+static bool is_closed_by_root(const char *folder, const char *name, int needed, char path[PATH_MAX])
+{
+    struct stat about;
+    if (snprintf(path, PATH_MAX, "%s/%s", folder, name) >= PATH_MAX || stat(path, &about) != 0 ||
+        about.st_uid != 0 || strcmp(name, "lost+found") == 0)
+        return false;
+    return !disk_allows(path, S_ISDIR(about.st_mode) ? R_OK | W_OK | X_OK : needed);
+}
+
+/* Finds such an entry in a folder of the data, down to `depth` levels below it. A database writes to the files of `written`, and
+ * to its journal; the others it only reads. */
+static bool find_closed_entry(const char *folder, int depth, char path[PATH_MAX])
+{
+    static const char *const written[] = {"LOCK", "LOG", "wal"};
+    char inner[PATH_MAX];
+    for (size_t i = 0; i < sizeof written / sizeof *written; i++)
+        if (is_closed_by_root(folder, written[i], R_OK | W_OK, path))
+            return true;
+    DIR *LISTED list = opendir(folder);
+    const char *name;
+    for (int i = 0; i < ENTRIES_MAX && (name = disk_next(list)) != NULL; i++) {
+        if (*name == '.')
+            continue;
+        if (is_closed_by_root(folder, name, strstr(name, ".log") ? R_OK | W_OK : R_OK, path))
+            return true;
+        memcpy(inner, path, sizeof inner);
+        if (depth > 0 && find_closed_entry(inner, depth - 1, path))
+            return true;
+    }
+    return false;
+}
+
+/* Finds a file or folder of root's that keeps the node from starting as the present user. */
+static bool find_roots_data(const char *home, char path[PATH_MAX])
+{
+    static const char *const needed[] = {"data", "config/priv_validator_key.json",
+                                         "config/node_key.json"};
+    char data[PATH_MAX];
+    for (size_t i = 0; i < sizeof needed / sizeof *needed; i++)
+        if (is_closed_by_root(home, needed[i], R_OK, path))
+            return true;
+    snprintf(data, sizeof data, "%.4000s/data", home);
+    return find_closed_entry(data, 1, path);
+}
+
+bool home_explain_roots_data(const struct settings *settings, struct fault *why,
+                             struct shell_line *remedy)
+{
+    char path[PATH_MAX], home[PATH_MAX], real[PATH_MAX], number[16], line[SHELL_TEXT_MAX];
+    struct rights_owner user = rights_find_present();
+    struct stat about;
+    *remedy = (struct shell_line){.count = 0};
+    if (user.uid == 0 || !place_home(settings) || !realpath(place_home(settings), home) ||
+        !find_roots_data(home, path))
+        return false;
+    /* The user's links must not decide what root is advised to give away. */
+    snprintf(number, sizeof number, "%u", (unsigned)user.uid);
+    if (stat(home, &about) == 0 && about.st_uid == user.uid && realpath(path, real) &&
+        place_is_within(real, home))
+        *remedy = SHELL_LINE("chown", "-hR", number, home);
+    bool has_remedy = shell_has_command(remedy);
+    (void)fault_set(why, "%.60s is root's, and closed to the user %.32s: %s%s%.150s%s",
+                    path + strlen(home) + 1, rights_name_user(user),
+                    rights_can_be_root()
+                        ? "set process.user = root if the node runs as root, or else "
+                        : "run the agent as root with process.user = root, or else ",
+                    has_remedy ? "`" : "give it to that user", shell_write_line(remedy, line),
+                    has_remedy ? "`" : "");
+    return true;
+}
