@@ -291,6 +291,18 @@ static void warn_of_wal(const char *path)
     print_line(stderr, "warning: the replaced WAL will be in %s", path);
 }
 
+/* Returns the rights with which to restore from `path`. The home's owner can give any folder of root's there the name of a backup, so
+ * only one with databases is read as root. */
+static struct rights_owner choose_copy_reader(const char *path)
+{
+    const struct rights_owner present = rights_find_present(), reader = rights_admit_copy(path);
+    RIGHTS_OF(reader);
+    if (has_database(path))
+        return reader;
+    (void)rights_admit_copy("");
+    return present;
+}
+
 /* Checks and restores the requested backup, which can be a copy that root has made by hand. */
 static bool restore_copy(const struct backup *backup, const struct restore_request *request,
                          struct restore_result *result, struct fault *fault)
@@ -298,7 +310,7 @@ static bool restore_copy(const struct backup *backup, const struct restore_reque
     char path[PATH_MAX];
     if (!backup_name_check(request->name, NULL) || !backup_find(backup, request->name, path, NULL))
         *path = '\0';
-    RIGHTS_OF(rights_admit_copy(path));
+    RIGHTS_OF(choose_copy_reader(path));
     return (request->is_forced || check_databases(backup, request->name, fault)) &&
            restore_run(backup, request, result, fault);
 }

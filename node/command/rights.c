@@ -62,7 +62,7 @@ static bool is_node_root(const struct settings *settings)
 }
 
 /* Switches to the owner of the node's home: for good, or reversibly if the command needs root
- * later. Before that it gives cosmovisor's folders back to that owner, if `needs.binaries`. Stays
+ * later. Before that it gives that owner the versions and the node's lock, if they are needed. Stays
  * root if the node runs as root, because it leaves files that the home's owner cannot read or
  * replace. */
 static bool become_home_owner(const struct settings *settings, struct command_needs needs,
@@ -78,7 +78,9 @@ static bool become_home_owner(const struct settings *settings, struct command_ne
         return true;
     rights_note_home(home, owner);
     if (needs.binaries)
-        home_reclaim_folders(tree, owner);
+        home_reclaim_versions(tree, owner);
+    if (needs.backups && !needs.only_asks)
+        home_reclaim_lock(home, owner);
     if (needs.backups && admit_backup_folder(settings, &owner))
         needs.root = true;
     return needs.root ? rights_lower(owner, fault) : rights_drop(owner, fault);
@@ -185,7 +187,11 @@ void command_explain_rights(const struct command_call *call)
     else if (home_explain_roots_data(call->settings, &why, &unused))
         stderr_say(name, "note: %s", why.text);
     else
-        stderr_say(name,
-                   "note: root works here as the user %s, who owns the node's or the agent's files",
-                   user);
+        stderr_say(
+            name,
+            "note: root works here as the user %s, who owns the node's or the agent's files%s",
+            user,
+            call->command->input->rights == COMMAND_AS_HOME_OWNER
+                ? "; set process.user = root if the node runs as root"
+                : "");
 }

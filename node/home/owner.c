@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -43,33 +44,103 @@ struct rights_owner home_find_owner(const char *home)
     return find_part_owner(home, "cosmovisor");
 }
 
-/* Changes the owner of root's folders at or below `entry`, and of root's files in folders that only
- * root can write to, to `owner`. A folder comes after its contents, so that the user cannot put
- * anything into it in between. */
-static void reclaim_entry(int entry, const struct stat *above, struct rights_owner owner, int depth)
+/* --- what root has left in the user's folders --- */
+
+/* What the folders above an entry say about it. */
+struct reclaim {
+    struct rights_owner owner;
+    struct stat above;
+    int depth;
+    bool takes_all; /* it is known to be the user's, as part of a version */
+    bool is_hidden; /* a folder of root's above it is closed to others */
+};
+
+static bool is_roots_alone(const struct stat *folder)
 {
-    struct stat about;
-    if (fstat(entry, &about) != 0 || about.st_dev != above->st_dev)
-        return;
-    bool is_folder = S_ISDIR(about.st_mode);
-    DIR *LISTED list = is_folder && depth < DEPTH_MAX ? disk_list(entry) : NULL;
-    for (const char *name; (name = disk_next(list)) != NULL;) {
-        int OPENED inner = openat(entry, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
-        reclaim_entry(inner, &about, owner, depth + 1);
+    return folder->st_uid == 0 && (folder->st_mode & (S_IWGRP | S_IWOTH)) == 0;
+}
+
+static void give_entry(int entry, struct rights_owner owner)
+{
+    (void)!fchownat(entry, "", owner.uid, owner.gid, AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW);
+}
+
+/* Gives a file or link of root's to the user, if only root can have put it there and it is no secret. Returns false if it has to stay
+ * hidden, and only its folders hide it. */
+static bool reclaim_file(int entry, const char *name, const struct stat *about,
+                         const struct reclaim *place)
+{
+    bool is_readable = (about->st_mode & S_IROTH) != 0;
+    bool is_program = (about->st_mode & S_IXUSR) || strstr(name, ".so");
+    if (!place->takes_all && !is_program && (place->is_hidden || !is_readable))
+        return !is_readable;
+    if (about->st_uid == 0 && about->st_nlink == 1 && is_roots_alone(&place->above))
+        give_entry(entry, place->owner);
+    return true;
+}
+
+/* Gives the user what is root's at or below `entry`. Returns false if the folders above it must stay closed. A folder comes after its
+ * contents, so that the user cannot put anything into it in between. */
+static bool reclaim_entry(int entry, const char *name, const struct reclaim *place)
+{
+    struct reclaim inner = *place;
+    struct stat bin;
+    const struct stat *about = &inner.above;
+    if (fstat(entry, &inner.above) != 0 || about->st_dev != place->above.st_dev)
+        return true;
+    if (!S_ISDIR(about->st_mode))
+        return reclaim_file(entry, name, about, place);
+    inner.depth++;
+    inner.takes_all |= is_roots_alone(about) &&
+                       fstatat(entry, "bin", &bin, AT_SYMLINK_NOFOLLOW) == 0 &&
+                       S_ISDIR(bin.st_mode);
+    inner.is_hidden |= about->st_uid == 0 && (about->st_mode & S_IXOTH) == 0;
+    bool can_open = true;
+    DIR *LISTED list = place->depth < DEPTH_MAX ? disk_list(entry) : NULL;
+    for (const char *listed; (listed = disk_next(list)) != NULL;) {
+        int OPENED next = openat(entry, listed, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+        can_open = reclaim_entry(next, listed, &inner) && can_open;
     }
-    bool is_in_roots_folder = above->st_uid == 0 && (above->st_mode & (S_IWGRP | S_IWOTH)) == 0;
-    if (about.st_uid == 0 && (is_folder || (is_in_roots_folder && about.st_nlink == 1)))
-        (void)!fchownat(entry, "", owner.uid, owner.gid, AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW);
+    if (can_open && about->st_uid == 0)
+        give_entry(entry, place->owner);
+    return can_open || !place->is_hidden;
+}
+
+static void reclaim_folder(const char *folder, struct reclaim place)
+{
+    if (!rights_can_be_root() || place.owner.uid == 0)
+        return;
+    RIGHTS_OF(place.owner);
+    int OPENED entry = open(folder, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    RIGHTS_AS(0);
+    if (fstatat(entry, "..", &place.above, 0) == 0 && place.above.st_uid == place.owner.uid)
+        (void)reclaim_entry(entry, "", &place);
 }
 
 void home_reclaim_folders(const char *folder, struct rights_owner owner)
 {
-    struct stat above;
-    if (!rights_can_be_root() || owner.uid == 0)
-        return;
+    reclaim_folder(folder, (struct reclaim){.owner = owner, .takes_all = true});
+}
+
+void home_reclaim_versions(const char *tree, struct rights_owner owner)
+{
+    reclaim_folder(tree, (struct reclaim){.owner = owner});
+}
+
+void home_reclaim_lock(const char *home, struct rights_owner owner)
+{
+    static const char begin[] = "pid "; /* node/base/identity.h */
+    char text[sizeof begin] = "";
+    struct stat about;
     RIGHTS_OF(owner);
-    int OPENED entry = open(folder, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    int OPENED folder = open(home, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    if (fstat(folder, &about) != 0 || about.st_uid != owner.uid)
+        return;
     RIGHTS_AS(0);
-    if (fstatat(entry, "..", &above, 0) == 0 && above.st_uid == owner.uid)
-        reclaim_entry(entry, &above, owner, 0);
+    int OPENED lock = openat(folder, "stagger.pid", O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (fstat(lock, &about) != 0 || !S_ISREG(about.st_mode) || about.st_uid != 0 ||
+        about.st_nlink != 1 || read(lock, text, sizeof text - 1) < 0)
+        return;
+    if (about.st_size == 0 || strcmp(text, begin) == 0)
+        give_entry(lock, owner);
 }

@@ -67,7 +67,13 @@ class NodeUser(Host):
         give(self.home / "data", 0)
         self.assertEqual(self.find_node_user(), USER)
 
-    def test_the_setting_does(self):
+    def test_the_lock_that_roots_agent_has_left_is_handed_over_but_no_other_file(self):
+        lock = write(self.home / "stagger.pid", SECRET, 0o600)
+        self.assertEqual((self.run_stagger("backup", "make")[0], lock.stat().st_uid), (1, 0))
+        lock.write_text("pid 1 start 1 file 1 boot 0\n")
+        self.assertEqual(self.find_node_user(), USER)
+
+    def test_the_setting_makes_the_node_root(self):
         self.write_config(agent=self.agent, more="user = root\n")
         self.assertEqual(self.find_node_user(), 0)
 
@@ -220,6 +226,23 @@ class StoredBackups(Host):
         (self.home / BACKUP).symlink_to(self.private / "data")
         give(self.home)
         self.assertEqual((self.run_stagger("backup", "restore", BACKUP, "--force")[0], self.table.read_text()), (1, "a table"))
+
+    def test_a_renamed_folder_of_roots_without_databases_is_not_read(self):
+        write(self.home / "data-backup-secrets/key", SECRET).parent.chmod(0o700)
+        self.assertEqual(self.run_stagger("backup", "restore", "data-backup-secrets", "--force")[0], 1)
+        self.assertFalse((self.home / "data/key").exists())
+
+
+class Versions(Host):
+    def test_only_versions_are_handed_over(self):
+        upgrades = self.home / "cosmovisor/upgrades"
+        version = [write(upgrades / "v3/bin/noded", self.program, 0o700), write(upgrades / "v3/share/table", "", 0o600)]
+        secrets = [write(upgrades / "closed/inner/key", SECRET), write(upgrades / "open/key", SECRET, 0o600)]
+        for folder in ("v3", "v3/bin", "v3/share", "closed"):
+            (upgrades / folder).chmod(0o700)
+        self.expect_success("upgrade", "prepare", "--name", "v3")
+        for path in (*version, *secrets):
+            self.assertEqual(subprocess.run([*become(USER), "test", "-r", path], check=False).returncode == 0, path in version, path)
 
 
 class ClosedFolder(Host):
