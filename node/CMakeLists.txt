@@ -306,6 +306,7 @@ add_library(stagger_node STATIC
     home/binary_check.c
     home/config_edit.c
     home/cosmovisor.c
+    home/databases.c
     home/halt_settings.c
     home/mempool.c
     home/node_user.c

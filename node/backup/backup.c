@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
-#include "node/base/lock.h"
+#include "node/home/databases.h"
 #include "node/base/identity.h"
 #include "node/backup/folder.h"
 #include "node/driver/driver.h"
@@ -147,12 +147,6 @@ bool backup_count(const struct settings *settings, uint32_t *count, struct fault
 
 /* --- nobody may run --- */
 
-static bool is_locked(int folder, const char *path)
-{
-    int OPENED fd = openat(folder, path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
-    return fd >= 0 && lock_is_held(fd);
-}
-
 /* The node has inherited it from an agent that can be gone, and no stranger can open the file. */
 static bool is_node_lock_held(const char *path)
 {
@@ -160,41 +154,18 @@ static bool is_node_lock_held(const char *path)
     return fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
-/* goleveldb (flock), LevelDB, RocksDB and Pebble (fcntl) lock NAME/LOCK; Badger locks the folder, and bbolt its file. */
-static bool is_in_use(const char *data, const char *const *only)
-{
-    char path[300];
-    DIR *LISTED folder = opendir(data);
-    for (const char *name; (name = disk_next(folder)) != NULL;) {
-        snprintf(path, sizeof path, "%s/LOCK", name);
-        if (*name != '.' && tree_takes(NULL, only, name) &&
-            (is_locked(dirfd(folder), path) || is_locked(dirfd(folder), name)))
-            return true;
-    }
-    return false;
-}
-
-static bool has_locked_database(const struct backup *backup)
-{
-    struct place_outside place;
-    bool runs = is_in_use(backup->data, NULL);
-    for (unsigned i = 0; i < PLACES_OUTSIDE && !runs; i++)
-        runs = place_outside(backup->tree.home, backup->data, i, &place) &&
-               is_in_use(place.path, place.only[0] ? place.only : NULL);
-    return runs;
-}
-
 bool backup_is_in_use(const struct backup *backup)
 {
     char path[COSMOVISOR_PATH_MAX];
     snprintf(path, sizeof path, "%s/stagger.pid", backup->tree.home);
-    return has_locked_database(backup) && !(backup->adopts_node && is_node_lock_held(path));
+    return databases_are_locked(backup->tree.home) &&
+           !(backup->adopts_node && is_node_lock_held(path));
 }
 
 /* Asked again when all is copied: those whom others start do not heed our lock. */
 bool backup_is_still_down(const struct backup *backup, struct fault *fault)
 {
-    return !has_locked_database(backup) ||
+    return !databases_are_locked(backup->tree.home) ||
            fault_set(fault, "a node was started in the meantime; make sure that nothing starts it");
 }
 
@@ -222,7 +193,7 @@ static int take_lock(const struct backup *backup, bool needs_node_down, struct f
     snprintf(path, sizeof path, "%s/stagger.pid", backup->tree.home);
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
     bool taken = fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0;
-    if (taken && !(needs_node_down && has_locked_database(backup))) {
+    if (taken && !(needs_node_down && databases_are_locked(backup->tree.home))) {
         if (geteuid() == 0 && stat(backup->tree.home, &about) == 0)
             (void)!fchown(fd, about.st_uid, about.st_gid);
         return fd;

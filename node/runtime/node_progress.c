@@ -2,7 +2,6 @@
 
 #include <ctype.h>
 #include <czmq.h>
-#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +10,7 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
-#include "node/base/lock.h"
+#include "node/home/databases.h"
 #include "node/home/places.h"
 #include "proto/base/process.h"
 
@@ -75,29 +74,9 @@ static int64_t find_data_mtime(const char *home)
     return in_data > in_db_dir ? in_data : in_db_dir;
 }
 
-/* Returns the pid of a process that has locked a database in a folder, or 0. Only names that match `pattern` count. */
-static int find_lock_holder_in(const char *folder, const char *pattern)
-{
-    char path[PATH_ROOM];
-    struct stat about;
-    int pid = 0;
-    DIR *LISTED all = opendir(folder);
-    for (const char *name; pid <= 0 && (name = disk_next(all)) != NULL;) {
-        snprintf(path, sizeof path, "%s/LOCK", name);
-        if (fnmatch(pattern, name, 0) == 0 && fstatat(dirfd(all), path, &about, 0) == 0)
-            pid = lock_find_holder(&about, false);
-    }
-    return pid;
-}
-
 int node_progress_find_lock_holder(const char *home)
 {
-    char path[PLACE_MAX];
-    snprintf(path, sizeof path, "%s/data", home);
-    int pid = find_lock_holder_in(path, "*");
-    if (pid > 0 || !place_find_db_dir(home, path))
-        return pid;
-    return find_lock_holder_in(path, "*.db"); /* that folder can hold other programs' data too */
+    return databases_find_holder(home);
 }
 
 bool node_progress_has_locked_databases(const char *home)

@@ -712,11 +712,25 @@ class Command(unittest.TestCase):
     def test_databases_that_lock_otherwise(self):
         """Badger locks its folder, bbolt its only file."""
         with Stay() as stay:
-            for name in ("application.db", "upgrade-info.json"):
+            (stay.data / "evidence.db").touch()
+            for name in ("application.db", "evidence.db"):
                 lock = os.open(stay.data / name, os.O_RDONLY)
                 fcntl.flock(lock, fcntl.LOCK_EX)
                 self.assertIn("the node is running", stay.backup("make")[1])
                 os.close(lock)
+
+    def test_only_the_nodes_own_locks_count(self):
+        nodes = ("tendermint/state.db", "cometbft/blockstore.db", "state_commit/memiavl", "state_store/cosmos/pebbledb", "blockstore")
+        sidecars = ("oracle", "indexer.db", "oracle/state.db", "relayer/db/keys")
+        with Stay() as stay:
+            self.assertEqual(stay.backup("make", "data-backup-x")[0], 0)
+            for number, name in enumerate(nodes + sidecars):
+                (stay.data / name).mkdir(parents=True, exist_ok=True)
+                with self.subTest(name), open(stay.data / name / "LOCK", "wb") as lock:
+                    fcntl.flock(lock, fcntl.LOCK_EX)
+                    for words in (["make", f"data-backup-{number}"], ["restore", "latest"]):
+                        status, said = stay.backup(*words)
+                        self.assertEqual((status, "the node is running" in said), (1, True) if name in nodes else (0, False), said)
 
     def test_links_to_what_lies_beside_them(self):
         """As memiavl has them."""

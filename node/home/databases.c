@@ -1,0 +1,93 @@
+/* Finds the node's databases, and who has locked them (databases.h). */
+#include "node/home/databases.h"
+
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <string.h>
+
+#include "node/base/disk.h"
+#include "node/base/lock.h"
+#include "node/home/places.h"
+
+/* Patterns for the node's databases, below HOME/data or db_dir. */
+static const char *const databases[] = {
+    "application.db",  "blockstore.db",  "state.db",
+    "tx_index.db",     "evidence.db",    "blockstore", /* Badger's have no ending */
+    "tendermint/*.db", "state_commit/*", "state_store/*/*",
+};
+
+/* Every node holds its blocks, however it arranges the rest. This is not for db_dir, which can have other nodes' folders in it. */
+static const char nested_blocks[] = "*/blockstore.db";
+
+/* Examines a file or folder that a database might lock. Returns a positive number to end the search. */
+typedef int lock_probe(const char *path);
+
+static int probe_database(const char *database, lock_probe *probe)
+{
+    static const char *const endings[] = {"/LOCK", "/.", ""};
+    char path[PLACE_MAX + 8];
+    int found = 0;
+    for (size_t i = 0; found <= 0 && i < sizeof endings / sizeof *endings; i++) {
+        snprintf(path, sizeof path, "%s%s", database, endings[i]);
+        found = probe(path);
+    }
+    return found;
+}
+
+/* Probes the databases below `folder` that match the pattern, and returns the first positive answer. Hidden entries never match. */
+static int probe_matches(const char *folder, const char *pattern, lock_probe *probe)
+{
+    char first[NAME_MAX], path[PLACE_MAX];
+    const char *rest = strchr(pattern, '/');
+    int found = 0;
+    snprintf(first, sizeof first, "%.*s", (int)strcspn(pattern, "/"), pattern);
+    DIR *LISTED list = opendir(folder);
+    for (const char *name; found <= 0 && (name = disk_next(list)) != NULL;)
+        if (fnmatch(first, name, FNM_PERIOD) == 0 &&
+            snprintf(path, sizeof path, "%s/%s", folder, name) < (int)sizeof path)
+            found = rest ? probe_matches(path, rest + 1, probe) : probe_database(path, probe);
+    return found;
+}
+
+static int probe_folder(const char *folder, lock_probe *probe)
+{
+    int found = 0;
+    for (size_t i = 0; found <= 0 && i < sizeof databases / sizeof *databases; i++)
+        found = probe_matches(folder, databases[i], probe);
+    return found;
+}
+
+/* Probes all of the node's databases. Returns the first positive answer, or 0. */
+static int probe_home(const char *home, lock_probe *probe)
+{
+    char folder[PLACE_MAX];
+    snprintf(folder, sizeof folder, "%s/data", home);
+    int found = probe_folder(folder, probe);
+    if (found <= 0)
+        found = probe_matches(folder, nested_blocks, probe);
+    if (found <= 0 && place_find_db_dir(home, folder))
+        found = probe_folder(folder, probe);
+    return found > 0 ? found : 0;
+}
+
+static int try_lock(const char *path)
+{
+    int OPENED fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
+    return fd >= 0 && lock_is_held(fd);
+}
+
+static int look_up_holder(const char *path)
+{
+    struct stat about;
+    return stat(path, &about) == 0 ? lock_find_holder(&about, false) : 0;
+}
+
+bool databases_are_locked(const char *home)
+{
+    return probe_home(home, try_lock) > 0;
+}
+
+int databases_find_holder(const char *home)
+{
+    return probe_home(home, look_up_holder);
+}
