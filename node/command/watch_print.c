@@ -49,6 +49,40 @@ static const char *describe_state(const json_t *row)
     return problem ? in_text(problem, "text") : in_text(row, "headline");
 }
 
+/* Returns whether a text is one of the commands that agents advise, and that take nothing from it: no name, file or flag. */
+static bool is_fixed_command(const char *text)
+{
+    static const char *const commands[] = {
+        "stagger backup list", "stagger cancel",  "stagger explain",    "stagger reboot",
+        "stagger unhold",      "stagger unpause", "stagger upgrade go", "stagger upgrade status"};
+    for (size_t i = 0; i < sizeof commands / sizeof *commands; i++)
+        if (strcmp(text, commands[i]) == 0)
+            return true;
+    return false;
+}
+
+/* Returns whether a text is a call of stagger in which a shell would see nothing but words. */
+static bool is_plain_stagger_call(const char *text)
+{
+    static const char plain[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789 ._+-/";
+    return strncmp(text, "stagger ", strlen("stagger ")) == 0 && text[strspn(text, plain)] == '\0';
+}
+
+/* Writes the line about the remedy of the row's problem, or "" if it has none or the line does not fit into `columns`. The remedy comes
+ * from another host, or from anyone on the way there, so only a fixed command is offered as the one to type. */
+static const char *describe_remedy(const json_t *row, size_t columns, char line[LINE_BYTES])
+{
+    const char *remedy = in_text(find_problem(row), "remedy");
+    if (is_fixed_command(remedy))
+        snprintf(line, LINE_BYTES, "%s", remedy);
+    else if (is_plain_stagger_call(remedy))
+        snprintf(line, LINE_BYTES, "it suggests \"%s\" (check on its host)", remedy);
+    else
+        snprintf(line, LINE_BYTES, "`stagger status` on its host shows what to do");
+    return *remedy && strlen(line) <= columns ? line : "";
+}
+
 static const char *get_text_or(const json_t *object, const char *key, const char *fallback)
 {
     return *in_text(object, key) ? in_text(object, key) : fallback;
@@ -105,11 +139,11 @@ static void describe_upgrade(const json_t *row, char text[LINE_BYTES])
 
 void watch_print_lines(const json_t *rows, FILE *out)
 {
-    char upgrade[LINE_BYTES];
+    char upgrade[LINE_BYTES], line[LINE_BYTES];
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         const char *url = in_text(row, "url"), *chain = in_text(row, "chain_id");
-        const char *remedy = in_text(find_problem(row), "remedy");
+        const char *remedy = describe_remedy(row, LINE_BYTES, line);
         describe_upgrade(row, upgrade);
         print_line(out, "%-8s %s%s%s: %s [%s; version %s; %s]", name_state(row),
                    get_text_or(row, "moniker", url), *chain ? " on " : "", chain,
@@ -209,21 +243,21 @@ static void print_cells(FILE *out, const struct cells *cells, const uint32_t wid
     fputc('\n', out);
 }
 
-/* Returns the row's remedy if it fits a line, and else "": a part of a command must not be typed. */
-static const char *find_fitting_remedy(const json_t *row, uint32_t columns)
+/* Returns the line about the row's remedy if it fits below the row, and else "". */
+static const char *find_fitting_remedy(const json_t *row, uint32_t columns, char line[LINE_BYTES])
 {
-    const char *remedy = in_text(find_problem(row), "remedy");
-    return strlen(INDENT) + measure_columns(remedy) <= columns ? remedy : "";
+    return describe_remedy(row, columns > strlen(INDENT) ? columns - strlen(INDENT) : 0, line);
 }
 
 /* Returns how many rows fit into `lines`, with the lines of their problems. */
 static size_t count_fitting_rows(const json_t *rows, uint32_t columns, uint32_t lines)
 {
+    char line[LINE_BYTES];
     size_t count = 0;
     for (uint32_t used = 0; count < json_array_size(rows); count++) {
         const json_t *row = json_array_get(rows, count);
         used += get_level(row) > MESSAGE_INFO ? 2 : 1;
-        used += *find_fitting_remedy(row, columns) ? 1 : 0;
+        used += *find_fitting_remedy(row, columns, line) ? 1 : 0;
         if (used > lines)
             break;
     }
@@ -261,7 +295,7 @@ void watch_print_screen(const json_t *rows, uint32_t columns, uint32_t lines, FI
     size_t count = count_fitting_rows(rows, columns, lines - other_lines);
     uint32_t widths[COLUMN_COUNT] = {0};
     struct cells cells;
-    char problem[LINE_BYTES];
+    char problem[LINE_BYTES], remedy[LINE_BYTES];
     widen_columns(&headings, widths);
     for (size_t i = 0; i < count; i++) {
         fill_cells(json_array_get(rows, i), &cells);
@@ -276,8 +310,8 @@ void watch_print_screen(const json_t *rows, uint32_t columns, uint32_t lines, FI
         print_cells(out, &cells, widths, columns);
         if (get_level(row) > MESSAGE_INFO)
             print_detail(out, text_shown(describe_state(row), problem, sizeof problem), columns);
-        if (*find_fitting_remedy(row, columns))
-            print_detail(out, find_fitting_remedy(row, columns), columns);
+        if (*find_fitting_remedy(row, columns, remedy))
+            print_detail(out, remedy, columns);
     }
     if (count < json_array_size(rows))
         print_tally(out, "more, which `| less` shows", rows, count, columns);

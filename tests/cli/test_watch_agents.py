@@ -148,6 +148,21 @@ class Screen:
         return poll(find_picture, f"the terminal shows {part}").splitlines()
 
 
+class Remedies(Case):
+    def test_a_strangers_text_is_not_offered_as_a_command(self):
+        for remedy in ("rm -r data", "stagger unpause; rm -r data", "stagger reboot --to $(id)", "stagger upgrade prepare --url http://x/y"):
+            url = self.mocks.add(answer("anna", concern("critical", "it is down", remedy=remedy)))
+            lines = self.watch("--text", *PATIENT, "--agent", url).stdout.splitlines()
+            self.assertEqual([line.strip() for line in lines[1:]], ["`stagger status` on its host shows what to do"])
+            self.assertEqual(self.rows(url)[0]["concerns"][0]["remedy"], remedy)
+
+    def test_a_plain_call_of_stagger_is_quoted(self):
+        url = self.mocks.add(answer("anna", concern("critical", "it is down", remedy="stagger unpause --force")))
+        screen = Screen(self, 80, 12, *PATIENT, "--agent", url).shows("it is down")
+        for lines in (screen, self.watch("--text", *PATIENT, "--agent", url).stdout.splitlines()):
+            self.assertEqual(lines[-1].strip(), 'it suggests "stagger unpause --force" (check on its host)')
+
+
 class Terminal(Case):
     def test_it_fits_and_does_not_wait_for_one_that_hangs(self):
         problem = concern("warning", "a long story " * 40, remedy="stagger upgrade prepare --name " + "v" * 80)
