@@ -115,6 +115,7 @@ add_library(stagger_node STATIC
     base/rights_copy.c
     base/rights_owner.c
     base/sandbox.c
+    base/sandbox_memory.c
     base/secret.c
     base/shell.c
     base/signals.c

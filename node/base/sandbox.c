@@ -19,6 +19,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -392,12 +393,26 @@ static bool drop_capabilities(void)
     return syscall(SYS_capset, &header, none) == 0;
 }
 
+/* Limits the writable memory of this process and of each child, unless it has a lower limit. Its address space stays unlimited, since Go
+ * and Wasm runtimes reserve gigabytes of it that they never use. */
+static bool restrict_memory(uint64_t bytes)
+{
+    struct rlimit limit;
+    if (bytes == 0)
+        return true;
+    if (getrlimit(RLIMIT_DATA, &limit) != 0)
+        return false;
+    limit.rlim_cur = limit.rlim_cur < bytes ? limit.rlim_cur : bytes;
+    limit.rlim_max = limit.rlim_max < bytes ? limit.rlim_max : bytes;
+    return setrlimit(RLIMIT_DATA, &limit) == 0;
+}
+
 bool sandbox_enter(const struct sandbox *sandbox)
 {
     errno = ENOSYS;
     return sandbox->landlock >=
                (sandbox->ports[0] ? SANDBOX_LANDLOCK_PORTS : SANDBOX_LANDLOCK_FILES) &&
            prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) == 0 && restrict_files(sandbox) &&
-           drop_capabilities() && prctl(PR_SET_PDEATHSIG, (long)SIGKILL, 0L, 0L, 0L) == 0 &&
-           restrict_calls(sandbox);
+           restrict_memory(sandbox->memory_max) && drop_capabilities() &&
+           prctl(PR_SET_PDEATHSIG, (long)SIGKILL, 0L, 0L, 0L) == 0 && restrict_calls(sandbox);
 }

@@ -4,12 +4,13 @@
  *     writes               `scratch`: files and folders, but no link, since we read there afterwards
  *     sockets              none. With `ports` it can listen on those, and still connects nowhere
  *     other processes      it cannot signal them, trace them or read their folders in /proc
+ *     memory               `memory_max` for each process; sandbox_memory.h limits them together
  *     its children         stay in its process group, so one signal ends them all
  *
  * Landlock guards the files and the ports. A seccomp filter lists the system calls that it can make: Docker's socket, the control socket and
  * signers give keys away too, and Landlock does not guard a file's mode. Neither needs a privilege or a namespace.
  *
- * It can still learn whether a path exists, and use processor time, memory and the room in `scratch` until it is ended.
+ * It can still learn whether a path exists, and use processor time and the room in `scratch` until it is ended.
  */
 #ifndef STAGGER_NODE_BASE_SANDBOX_H
 #define STAGGER_NODE_BASE_SANDBOX_H
@@ -28,6 +29,7 @@ struct sandbox {
     const char *readable;          /* the version's folder, or only the binary */
     const char *scratch;           /* a folder that no other user can enter */
     uint16_t ports[SANDBOX_PORTS]; /* of TCP; 0: none */
+    uint64_t memory_max;           /* bytes that a process can allocate; 0: any */
 };
 
 /* Returns the version of Landlock that this process can use; 0 if there is none, or no filter for this processor. */

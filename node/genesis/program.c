@@ -5,8 +5,11 @@
 
 #include "node/genesis/program.h"
 
+#include <assert.h>
+#include <czmq.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <libgen.h>
 #include <poll.h>
 #include <signal.h>
@@ -19,6 +22,7 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/sandbox_memory.h"
 #include "node/base/spawn.h"
 #include "node/base/version_env.h"
 #include "node/genesis/text.h"
@@ -30,6 +34,9 @@
 #define ARGV_MAX 100
 #define LOG_MAX ((size_t)1 << 20)
 #define ROOM_CHECK_MS 100
+#define CONFINED_RUNS_MAX 64
+#define QUERY_THREADS                                                                              \
+    "GOMAXPROCS=2" /* each thread's stack counts as memory, and Go starts one for each core */
 
 static const uint16_t no_ports[SANDBOX_PORTS] = {0};
 
@@ -96,6 +103,61 @@ bool program_can_be_confined(const char *path, const char *node_home, bool liste
     return true;
 }
 
+/* --- its memory --- */
+
+/* The runs in a sandbox that have not exited. They share one limit. */
+static struct {
+    pid_t groups[CONFINED_RUNS_MAX];
+    int outputs[CONFINED_RUNS_MAX];
+    size_t count;
+    uint64_t limit;
+} runs;
+
+/* Returns whether the binary is only asked for its version or its default files, and so loads no state. */
+static bool is_query(const char *const *argv)
+{
+    return argv[1] && (strcmp(argv[1], "version") == 0 || strcmp(argv[1], "init") == 0);
+}
+
+/* Returns the limit for a further run in a sandbox, and chooses it if that is the only one. */
+static uint64_t choose_memory_limit(const char *const *argv)
+{
+    if (runs.count == 0)
+        runs.limit = is_query(argv) ? SANDBOX_MEMORY_LEAST : sandbox_memory_choose_limit();
+    return runs.limit;
+}
+
+static void add_confined_run(pid_t pid, int output)
+{
+    assert(runs.count < CONFINED_RUNS_MAX);
+    runs.groups[runs.count] = pid;
+    runs.outputs[runs.count++] = fcntl(output, F_DUPFD_CLOEXEC, 0);
+}
+
+/* Kills what is left of a run in a sandbox, and forgets it. No child can leave its process group. Other runs are left alone. */
+static void end_confined_run(pid_t pid)
+{
+    for (size_t i = 0; i < runs.count; i++) {
+        if (runs.groups[i] != pid)
+            continue;
+        (void)kill(-pid, SIGKILL);
+        disk_close(&runs.outputs[i]);
+        runs.groups[i] = runs.groups[--runs.count];
+        runs.outputs[i] = runs.outputs[runs.count];
+    }
+}
+
+/* Kills the runs in a sandbox if they use too much memory, and writes that into their logs as their error. */
+static void enforce_memory_limit(void)
+{
+    if (runs.count == 0 || sandbox_memory_enforce(runs.groups, runs.count, runs.limit))
+        return;
+    for (size_t i = 0; i < runs.count; i++)
+        (void)dprintf(runs.outputs[i],
+                      "\nError: it needs more than the sandbox's %" PRIu64 " MB of memory\n",
+                      runs.limit >> 20);
+}
+
 /* --- running the binary --- */
 
 static bool keeps_root;
@@ -123,13 +185,14 @@ pid_t program_start_node(const char *const *argv, const char *home, const char *
                          const uint16_t ports[SANDBOX_PORTS], struct fault *fault)
 {
     static const char *const kept[] = {"PATH", "LANG", "LC_ALL", "TZ", "LD_LIBRARY_PATH", "TMPDIR"};
-    char home_text[PROGRAM_PATH_MAX], *environment[8], values[6][PROGRAM_PATH_MAX];
-    char own[PROGRAM_PATH_MAX];
+    char home_text[PROGRAM_PATH_MAX], *environment[9], values[6][PROGRAM_PATH_MAX];
+    char own[PROGRAM_PATH_MAX], threads[] = QUERY_THREADS;
     bool confines = is_confined(argv[0]);
     const struct sandbox sandbox = {.landlock = confines ? sandbox_find_landlock() : 0,
                                     .readable = find_sandbox_readable_path(argv[0], own),
                                     .scratch = home,
-                                    .ports = {ports[0], ports[1]}};
+                                    .ports = {ports[0], ports[1]},
+                                    .memory_max = confines ? choose_memory_limit(argv) : 0};
     struct version_env variables = {.count = 0};
     size_t count = 0;
     version_env_add_for_binary(&variables, argv[0]);
@@ -142,6 +205,8 @@ pid_t program_start_node(const char *const *argv, const char *home, const char *
             environment[count++] = values[i];
     }
     version_env_clear(&variables);
+    if (confines && is_query(argv))
+        environment[count++] = threads;
     /* Root must not take its settings from a folder of the node's user. */
     bool as_root = keeps_root && rights_are_reduced();
     home = as_root ? "/" : home;
@@ -159,6 +224,8 @@ pid_t program_start_node(const char *const *argv, const char *home, const char *
                                 .tied = true,
                                 .sandbox = confines ? &sandbox : NULL};
     int OPENED process = output >= 0 ? spawn_with_shell_fallback(spawn, &started) : -1;
+    if (process >= 0 && confines)
+        add_confined_run(started.pid, output);
     if (process >= 0)
         return started.pid;
     int why = errno;
@@ -171,8 +238,18 @@ bool program_wait_for_exit(pid_t pid, int ms, int *status)
 {
     int OPENED process = pidfd_open(pid, 0);
     struct pollfd end = {.fd = process, .events = POLLIN};
-    (void)poll(&end, 1, ms);
-    return waitpid(pid, status, WNOHANG) == pid;
+    int64_t end_ms = zclock_mono() + ms, left_ms = ms;
+    do {
+        bool must_check = runs.count > 0 && left_ms > SANDBOX_MEMORY_CHECK_MS;
+        enforce_memory_limit();
+        if (poll(&end, 1, must_check ? SANDBOX_MEMORY_CHECK_MS : (int)left_ms) != 0)
+            break;
+        left_ms = end_ms - zclock_mono();
+    } while (left_ms > 0);
+    if (waitpid(pid, status, WNOHANG) != pid)
+        return false;
+    end_confined_run(pid);
+    return true;
 }
 
 /* Copies the log's last line that starts with "Error" or "panic" into `message`, or else its first
@@ -220,8 +297,7 @@ bool program_run_for_status(const char *const *argv, const char *home, const cha
     if (pid < 0)
         return false;
     bool ended = program_wait_for_exit(pid, ms, status);
-    if (is_confined(argv[0]))
-        (void)kill(-pid, SIGKILL); /* no child can leave its process group */
+    end_confined_run(pid);
     return (ended && *status == 0) || explain_failure(argv, log, ended, fault);
 }
 

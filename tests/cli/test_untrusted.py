@@ -146,6 +146,16 @@ class Sandbox(Home):
         said = self.prepare("(trap '' TERM HUP; setsid sleep 1000 || exec sleep 1000) >/dev/null 2>&1 &\necho $!")[1]
         self.assertFalse(Path("/proc", said.split("it runs here: ")[1].split()[0]).exists(), said)
 
+    def test_its_memory_is_limited(self):
+        head = "#!/usr/bin/python3 -IS\nimport mmap, os, signal\n"
+        self.assertIn("it runs here: 100", self.prepare(f"{head}print(len(bytearray(100 << 20)) >> 20)".encode())[1])
+        self.assertIn("it runs here: reserved", self.prepare(f"{head}mmap.mmap(-1, 8 << 30, mmap.MAP_PRIVATE, 0)\nprint('reserved')".encode())[1])
+        self.assertIn("it is not tried yet: in the sandbox", self.prepare(f"{head}bytearray(800 << 20)".encode())[1])
+        children = "os.fork()\nos.fork()\nheld = b'x' * (200 << 20)\nsignal.pause()"
+        shared = "held = mmap.mmap(-1, 800 << 20, mmap.MAP_SHARED | mmap.MAP_POPULATE)\nsignal.pause()"
+        for work in (children, shared):
+            self.assertIn("more than the sandbox's 768 MB of memory", self.prepare((head + work).encode())[1])
+
     def test_a_failure_that_is_not_the_sandboxs(self):
         status, said = self.prepare("echo \"libc.so.6: version \\`GLIBC_9.9' not found\"; exit 1")
         self.assertEqual(status, 4, said)

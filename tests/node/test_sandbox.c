@@ -157,7 +157,7 @@ static void check_sandbox(int landlock, uint16_t port)
     static bool (*const forbidden[])(void) = {
         read_key,      link_key,    change_mode,       empty_file,      write_outside,  read_parent,
         signal_parent, leave_group, open_other_socket, connect_to_port, bind_other_port};
-    const struct sandbox sandbox = {landlock, "own", "scratch", {port}};
+    const struct sandbox sandbox = {landlock, "own", "scratch", {port}, 0};
     for (size_t i = 0; i < COUNT(forbidden); i++) {
         assert_true(does_try_work(forbidden[i], NULL));
         if (does_try_work(forbidden[i], &sandbox))
@@ -182,9 +182,9 @@ static void test_each_version(void **state)
 static void test_too_old_a_landlock(void **state)
 {
     (void)state;
-    assert_false(sandbox_enter(&(struct sandbox){0, "own", "scratch", {0}}));
+    assert_false(sandbox_enter(&(struct sandbox){0, "own", "scratch", {0}, 0}));
     assert_false(
-        sandbox_enter(&(struct sandbox){SANDBOX_LANDLOCK_PORTS - 1, "own", "scratch", {1}}));
+        sandbox_enter(&(struct sandbox){SANDBOX_LANDLOCK_PORTS - 1, "own", "scratch", {1}, 0}));
 }
 
 static void test_what_it_cannot_hide(void **state)
