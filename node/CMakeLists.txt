@@ -95,6 +95,7 @@ add_library(stagger_node STATIC
     backup/version_copy.c
     base/argv.c
     base/disk.c
+    base/durable.c
     base/errand.c
     base/field.c
     base/file.c
@@ -361,6 +362,7 @@ add_library(stagger_node STATIC
     runtime/node_progress.c
     runtime/rollback.c
     runtime/runtime.c
+    runtime/signer_watch.c
     runtime/services.c
     runtime/services_record.c
     runtime/start_gate.c

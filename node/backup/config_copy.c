@@ -23,6 +23,9 @@
 #define SHOWN_LINES 2 /* of each text */
 #define SHOWN_BYTES 60
 
+/* The key of the remote signer's address: CometBFT's, and Sei's. */
+static const char *const signer_keys[] = {"priv_validator_laddr", "priv-validator.laddr"};
+
 #define BOM "\xEF\xBB\xBF"
 
 /* What becomes of a saved line if the present file has none for its key. */
@@ -237,6 +240,16 @@ static char *drop_line(char *text, struct line value)
     return replace_piece(text, whole, "", (struct line){"", 0}, "");
 }
 
+/* Returns whether a saved line names a remote signer, and the present one names none. */
+static bool is_signer_emptied(const char *key, struct line saved, struct line present)
+{
+    char before[PATH_MAX], now[PATH_MAX];
+    read_quoted_string(saved, before);
+    read_quoted_string(present, now);
+    return (strcmp(key, signer_keys[0]) == 0 || strcmp(key, signer_keys[1]) == 0) && *before &&
+           !*now;
+}
+
 /* Returns the saved settings `text`, which it takes over, with one key set to its value in
  * `present`. If `present` lacks the key, its `if_absent` rule keeps or drops the line. The key
  * keeps the spelling that the previous version knows. */
@@ -253,14 +266,56 @@ static char *preserve_present_value(const char *home, char *text, const char *pr
     return text;
 }
 
-char *config_merge(const char *home, const char *name, const char *saved, const char *present)
+char *config_merge(const char *home, const char *name, const char *saved, const char *present,
+                   bool is_rollback)
 {
     char *text = strdup(saved);
     assert(text);
-    for (size_t i = 0; i < sizeof preserved_keys / sizeof *preserved_keys; i++)
-        if (strcmp(name, preserved_keys[i].file) == 0)
+    for (size_t i = 0; i < sizeof preserved_keys / sizeof *preserved_keys; i++) {
+        const char *key = preserved_keys[i].key;
+        bool keeps_signer =
+            is_rollback && is_signer_emptied(key, find_value(text, key), find_value(present, key));
+        if (strcmp(name, preserved_keys[i].file) == 0 && !keeps_signer)
             text = preserve_present_value(home, text, present, &preserved_keys[i]);
+    }
     return text;
+}
+
+/* --- the remote signer --- */
+
+/* Returns the value of the remote signer's line in a config.toml, which can be NULL. */
+static struct line find_signer(const char *text)
+{
+    struct line value = find_value(text ? text : "", signer_keys[0]);
+    return value.begin ? value : find_value(text ? text : "", signer_keys[1]);
+}
+
+bool config_read_signer(const char *home, char signer[PATH_MAX])
+{
+    char folder[PATH_MAX];
+    snprintf(folder, sizeof folder, "%s/config", home);
+    char *text = config_read(folder, "config.toml");
+    const struct line value = find_signer(text);
+    bool has_line = value.begin != NULL;
+    read_quoted_string(value, signer);
+    free(text);
+    return has_line;
+}
+
+bool config_set_saved_signer(const char *saved_in, const char *signer, struct fault *fault)
+{
+    char *text = config_read(saved_in, "config.toml");
+    const struct line old = find_signer(text);
+    if (!old.begin) {
+        free(text);
+        return true;
+    }
+    text = replace_piece(text, old, "\"", (struct line){signer, strlen(signer)}, "\"");
+    int OPENED folder = disk_folder(saved_in, fault);
+    bool good =
+        folder >= 0 && file_put(folder, "config.toml", text, strlen(text), true, fault) == FILE_PUT;
+    free(text);
+    return good;
 }
 
 /* --- the difference --- */

@@ -7,6 +7,7 @@
 #ifndef STAGGER_NODE_BACKUP_CONFIG_COPY_H
 #define STAGGER_NODE_BACKUP_CONFIG_COPY_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -35,8 +36,17 @@ bool config_is_value_different(const char *home, const char *saved_in, const cha
 MUST_CHECK bool config_save(const char *home, int to, struct fault *fault);
 
 /* Returns the text with which the settings file `name` is restored, to be freed: `saved`, but with
- * the signer's keys, the halt and the mempool's size as in `present`. */
-char *config_merge(const char *home, const char *name, const char *saved, const char *present);
+ * the signer's keys, the halt and the mempool's size as in `present`. In a rollback, a saved remote signer returns
+ * if `present` names none, since the version that is given up can have emptied that line. */
+char *config_merge(const char *home, const char *name, const char *saved, const char *present,
+                   bool is_rollback);
+
+/* Reads the remote signer's address from the node's config.toml; "" if its line is empty. Returns false if there is no such line. */
+bool config_read_signer(const char *home, char signer[PATH_MAX]);
+
+/* Sets the remote signer's line, if there is one, of the config.toml in the folder `saved_in`. */
+MUST_CHECK bool config_set_saved_signer(const char *saved_in, const char *signer,
+                                        struct fault *fault);
 
 /* Appends the first lines in which two texts differ to `out`, without the values of secrets. */
 void config_describe_change(const char *present, const char *restored, char *out, size_t room);

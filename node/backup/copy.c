@@ -18,6 +18,7 @@
 #include "node/base/rights.h"
 
 #define SYNCS 8
+#define LINKS_SYNCED_MAX 256 /* one by one; for more, one syncfs() is quicker */
 #define SYNC_STACK ((size_t)64 << 10)
 #define PIECE ((size_t)8 << 20)   /* progress is reported after each */
 #define BUFFER ((size_t)64 << 10) /* on the stack */
@@ -69,11 +70,16 @@ bool copy_sync(struct copy *copy, struct fault *fault)
     return error == 0 || fault_set(fault, "cannot be made durable: %s", strerror(error));
 }
 
-/* Takes over `fd` and queues it for fsync(); syncs and closes the batch when it is full. With
- * reflinks it only closes `fd`, since one syncfs() makes all files durable. */
+bool copy_needs_syncfs(const struct copy *copy)
+{
+    return copy->clones || copy->links > LINKS_SYNCED_MAX;
+}
+
+/* Takes over `fd` and queues it for fsync(); syncs and closes the batch when it is full. It only
+ * closes `fd` if one syncfs() is going to make all files durable. */
 static bool queue_for_sync(struct copy *copy, int fd, struct fault *fault)
 {
-    if (copy->clones) {
+    if (copy_needs_syncfs(copy)) {
         (void)close(fd);
         return true;
     }
@@ -84,6 +90,16 @@ static bool queue_for_sync(struct copy *copy, int fd, struct fault *fault)
 bool copy_folder(struct copy *copy, int folder, struct fault *fault)
 {
     int fd = fcntl(folder, F_DUPFD_CLOEXEC, 0);
+    return fd >= 0 ? queue_for_sync(copy, fd, fault)
+                   : fault_set(fault, "cannot be made durable: %s", strerror(errno));
+}
+
+bool copy_note_link(struct copy *copy, int folder, const char *name, struct fault *fault)
+{
+    copy->links++;
+    if (copy_needs_syncfs(copy))
+        return true;
+    int fd = openat(folder, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
     return fd >= 0 ? queue_for_sync(copy, fd, fault)
                    : fault_set(fault, "cannot be made durable: %s", strerror(errno));
 }

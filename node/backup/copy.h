@@ -21,7 +21,8 @@ struct copy {
     void *owner;
     int written[COPY_OPEN_MAX]; /* open until they are durable */
     uint32_t count;
-    bool made; /* a name was added or removed since the caller cleared this */
+    uint64_t links; /* hard links that were noted */
+    bool made;      /* a name was added or removed since the caller cleared this */
 };
 
 /* Copies the file `name` from one open folder to another, or updates an earlier copy, and queues it
@@ -35,6 +36,13 @@ MUST_CHECK bool copy_open_file(struct copy *copy, int in, int to, const char *na
 
 /* Queues an open folder whose entries have changed for the next sync. It copies nothing. */
 MUST_CHECK bool copy_folder(struct copy *copy, int folder, struct fault *fault);
+
+/* Queues a new hard link for the next sync, since the program that wrote the file might never have synced it. */
+MUST_CHECK bool copy_note_link(struct copy *copy, int folder, const char *name,
+                               struct fault *fault);
+
+/* Returns whether files were not queued, as with reflinks or many hard links. The caller then ends the copy with syncfs(). */
+bool copy_needs_syncfs(const struct copy *copy);
 
 /* Gives a file the mode in `about` and, if this process is root, the owner, since the node could not open root's copies. Sets *changed
  * if they differed. */

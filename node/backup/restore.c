@@ -128,8 +128,8 @@ static bool plan_settings_files(struct settings_plan *work, const char *saved_in
         char *saved = config_read(saved_in, name), *present = config_read(work->config, name);
         char *restored = NULL;
         if (saved)
-            restored =
-                config_merge(work->plan->backup->tree.home, name, saved, present ? present : "");
+            restored = config_merge(work->plan->backup->tree.home, name, saved,
+                                    present ? present : "", work->plan->request->is_rollback);
         bool differs = listed == saved_in ? restored && (!present || strcmp(present, restored) != 0)
                                           : present && !saved && !config_has_preserved_keys(name);
         good = !differs || replace_settings_file(work, name, present, restored, fault);

@@ -119,7 +119,9 @@ static bool bring_signing_state(const struct swap_step *step, struct fault *faul
             !tree_copy_file(data, staged, *name, fault))
             return false;
     }
-    return fsync(staged) == 0 || disk_fault(step->from, fault);
+    int OPENED state = openat(staged, PLACE_STATE, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
+    return ((state < 0 || fsync(state) == 0) && fsync(staged) == 0) ||
+           disk_fault(step->from, fault);
 }
 
 /* Puts the present signing state into the staged folder, and exchanges that with data/. If the file
@@ -151,6 +153,9 @@ static bool put_old_data_aside(const struct swap_step *step, const char *aside, 
         return false;
     if (!exists_in(step->to, MARK_NAME))
         return true;
+    if (!swap_step_sync(step,
+                        fault)) /* a power cut must not keep the deletion without the exchange */
+        return false;
     int OPENED old = disk_folder(aside, fault);
     int OPENED data = old < 0 ? -1 : disk_folder(step->to, fault);
     if (data < 0)
@@ -158,7 +163,8 @@ static bool put_old_data_aside(const struct swap_step *step, const char *aside, 
     for (const char *const *name = signing_state; *name; name++)
         if (unlinkat(old, *name, 0) != 0 && errno != ENOENT)
             return disk_fault(*name, fault);
-    return (renameat(data, MARK_NAME, old, MARK_NAME) == 0 && fsync(old) == 0) ||
+    return (renameat(data, MARK_NAME, old, MARK_NAME) == 0 && fsync(old) == 0 &&
+            fsync(data) == 0) ||
            disk_fault(aside, fault);
 }
 

@@ -199,19 +199,22 @@ static bool link_copy(struct copying *c, int from, int to, const char *name)
            fault_set(c->fault, "cannot be copied: %s", strerror(errno));
 }
 
-/* One file in both folders; false: it has to be copied. */
-static bool file_share(struct copying *c, int from, int to, const char *name,
-                       const struct stat *about)
+/* Returns whether an earlier copy has made `name` in the folder `to` a hard link to this file. */
+static bool is_linked_already(int to, const char *name, const struct stat *about)
 {
     struct stat present;
-    bool shared = linkat(from, name, to, name, 0) == 0;
-    if (!shared && errno == EEXIST && fstatat(to, name, &present, AT_SYMLINK_NOFOLLOW) == 0) {
-        if (present.st_ino == about->st_ino && present.st_dev == about->st_dev)
-            return true;
-        shared = unlinkat(to, name, 0) == 0 && linkat(from, name, to, name, 0) == 0;
-    }
-    c->files.made |= shared;
-    return shared;
+    return fstatat(to, name, &present, AT_SYMLINK_NOFOLLOW) == 0 &&
+           present.st_ino == about->st_ino && present.st_dev == about->st_dev;
+}
+
+/* Hard-links a file into the folder `to`, in place of any other of that name. Returns false if it has to be copied. */
+static bool link_file(struct copying *c, int from, int to, const char *name)
+{
+    bool is_linked =
+        linkat(from, name, to, name, 0) == 0 ||
+        (errno == EEXIST && unlinkat(to, name, 0) == 0 && linkat(from, name, to, name, 0) == 0);
+    c->files.made |= is_linked;
+    return is_linked;
 }
 
 /* --- a look at all of it --- */
@@ -330,9 +333,11 @@ static bool entry_copy(void *owner, int from, int to, const char *name, uint64_t
         return folder_copy(c, from, to, name);
     if (S_ISLNK(about.st_mode))
         return link_copy(c, from, to, name);
-    if (!S_ISREG(about.st_mode) || (!c->files.clones && is_never_changed(c, name, newest) &&
-                                    file_share(c, from, to, name, &about)))
+    bool can_link = !c->files.clones && is_never_changed(c, name, newest);
+    if (!S_ISREG(about.st_mode) || (can_link && is_linked_already(to, name, &about)))
         return true;
+    if (can_link && link_file(c, from, to, name))
+        return copy_note_link(&c->files, to, name, c->fault);
     const struct timespec times[] = {about.st_atim, about.st_mtim};
     return copy_file(&c->files, from, to, name, c->fault) &&
            (!c->copy->is_exact || utimensat(to, name, times, AT_SYMLINK_NOFOLLOW) == 0 ||
@@ -352,12 +357,12 @@ static bool entry_gone(void *owner, int from, int to, const char *name, uint64_t
     return marked_remove(from, name, NULL, &marked_duplicate, c->fault);
 }
 
-/* Thousands of clones are synced together faster than one by one; a few copies are not to wait for what others write. */
+/* Thousands of clones or links are synced together faster than one by one; a few copies are not to wait for what others write. */
 static bool all_sync(struct copying *c)
 {
     int to = c->copy->to;
     return copy_sync(&c->files, c->fault) &&
-           ((c->files.clones ? syncfs(to) : fsync(to)) == 0 ||
+           ((copy_needs_syncfs(&c->files) ? syncfs(to) : fsync(to)) == 0 ||
             fault_set(c->fault, "cannot be made durable: %s", strerror(errno)));
 }
 

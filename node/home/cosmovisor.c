@@ -21,6 +21,7 @@
 #include <wctype.h>
 
 #include "node/base/disk.h"
+#include "node/base/durable.h"
 #include "node/base/file.h"
 #include "proto/base/encoding.h"
 #include "proto/base/input.h"
@@ -484,6 +485,17 @@ bool cosmovisor_link_text(const struct cosmovisor *tree, const char *version,
                                                     : refuse_version(version, fault);
 }
 
+/* Syncs what the version in `folder` needs at its start: its binary, its other files, and the node's request for the upgrade. */
+static bool sync_version(const struct cosmovisor *tree, const char *folder, const char *binary,
+                         struct fault *fault)
+{
+    char files[COSMOVISOR_PATH_MAX], request[COSMOVISOR_PATH_MAX];
+    path_of(tree, folder, files);
+    snprintf(request, sizeof request, "%s/data/" INFO_NAME, tree->home);
+    return durable_sync_path(files, fault) && durable_sync_path(binary, fault) &&
+           durable_sync_path(request, fault);
+}
+
 bool cosmovisor_switch(const struct cosmovisor *tree, const char *version, bool back,
                        struct fault *fault)
 {
@@ -492,6 +504,8 @@ bool cosmovisor_switch(const struct cosmovisor *tree, const char *version, bool 
         return refuse_version(version, fault);
     if (!binary_at(tree, folder, path, fault) || !executable_make(path, fault) ||
         !link_text(tree, folder, link, fault))
+        return false;
+    if (!sync_version(tree, folder, path, fault) && !back) /* nothing must prevent a rollback */
         return false;
     if (!back && strcmp(version, COSMOVISOR_GENESIS) !=
                      0) /* only for cosmovisor, if it is ever used again */

@@ -12,6 +12,9 @@
 #include "node/base/marked.h"
 #include "node/base/wake.h"
 #include "node/runtime/early_backup.h"
+#include "node/runtime/node_progress.h"
+#include "node/runtime/signer_watch.h"
+#include "node/backup/config_copy.h"
 #include "node/backup/reserve.h"
 #include "node/backup/backup_run.h"
 #include "node/home/places.h"
@@ -24,6 +27,7 @@
 #define NOTE "turn-backup"
 #define SAVED_SETTINGS "previous-settings"
 #define UPKEEP_MS 60000
+#define SIGNER_MS 500
 #define PATCH_PROVEN_MS                                                                            \
     60000 /* for a patch that came without a turn, before it replaces the copy */
 #define NO_BACKUP                                                                                  \
@@ -48,7 +52,8 @@ struct rollback {
     struct backup_run *run;
     /* between steps */
     bool is_idle, was_on_trial, is_disk_full;
-    struct wake *upkeep;
+    struct wake *upkeep, *signer_tick;
+    struct signer_watch signer;
     struct backup_run *tidy, *look, *version_copy;
     struct early_backup ahead;
     char checked_target[RUNTIME_TARGET_MAX];
@@ -279,12 +284,41 @@ static void on_upkeep(void *owner)
     make_room(rollback);
 }
 
+/* Copies the operator's change of the remote signer into the saved settings, so that a rollback keeps it. */
+static void follow_signer(struct rollback *rollback)
+{
+    const char *home = get_home(rollback);
+    struct fault fault;
+    if (!home || !has_saved_settings(rollback))
+        return;
+    const struct signer_sight now = {.is_up = runtime_health(rollback->runtime) == RUNTIME_UP,
+                                     .pid = node_progress_find_lock_holder(home),
+                                     .exits = runtime_falls(rollback->runtime),
+                                     .height = rollback->config->facts->shown};
+    if (!signer_watch_sees_change(&rollback->signer, home, now))
+        return;
+    RIGHTS_OF_AGENT(rollback->config->dir);
+    if (!config_set_saved_signer(rollback->saved_settings, rollback->signer.signer, &fault))
+        runtime_note(rollback->runtime, "a rollback would return the previous remote signer: %s",
+                     fault.text);
+}
+
+static void on_signer_tick(void *owner)
+{
+    struct rollback *rollback = owner;
+    follow_signer(rollback);
+    if (rollback->config->facts->trial)
+        wake_set(rollback->signer_tick, SIGNER_MS);
+}
+
 void rollback_idle(struct rollback *rollback, bool idle)
 {
     bool is_on_trial = rollback->config->facts->trial;
     bool has_passed = rollback->was_on_trial && !is_on_trial;
     if (idle && (!rollback->is_idle || has_passed) && rollback->upkeep)
         wake_set(rollback->upkeep, 0);
+    if (is_on_trial && !rollback->was_on_trial && rollback->signer_tick)
+        wake_set(rollback->signer_tick, 0);
     rollback->is_idle = idle;
     rollback->was_on_trial = is_on_trial;
 }
@@ -485,6 +519,10 @@ void rollback_step(struct rollback *rollback, void *driver, const struct runtime
     rollback->returns = runtime_goes_back(rollback->runtime, job);
     rollback->data_summary[0] = '\0';
     rollback->is_idle = false;
+    follow_signer(rollback);
+    rollback->signer = (struct signer_watch){.has_started = false};
+    if (job->step == STEP_START && rollback->signer_tick)
+        wake_set(rollback->signer_tick, SIGNER_MS);
     if (job->step == STEP_STOP && !rollback->config->facts->trial &&
         rollback->config->facts->backup != RUNTIME_BACKUP_SAME)
         rollback_forget(rollback);
@@ -536,6 +574,7 @@ struct rollback *rollback_create(struct runtime *runtime, const struct runtime_d
     rollback->driver = driver;
     rollback->config = config;
     rollback->upkeep = wake_create(config->loop, on_upkeep, rollback);
+    rollback->signer_tick = wake_create(config->loop, on_signer_tick, rollback);
     snprintf(rollback->saved_settings, sizeof rollback->saved_settings, "%s/" SAVED_SETTINGS,
              config->dir);
     load_backup_name(rollback);
@@ -555,6 +594,7 @@ void rollback_destroy(struct rollback **pointer)
     early_backup_cancel(&rollback->ahead);
     backup_run_await_stopped();
     wake_destroy(&rollback->upkeep);
+    wake_destroy(&rollback->signer_tick);
     free(rollback);
     *pointer = NULL;
 }

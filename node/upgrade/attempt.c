@@ -390,7 +390,8 @@ static bool move_data_aside(const struct attempt_work *work, int store)
     if (access(work->data, F_OK) == 0 && (!remove_from_upgrade_folder(work, name) ||
                                           renameat(AT_FDCWD, work->data, store, name) != 0))
         return disk_fault(work->data, work->fault);
-    return remove_from_upgrade_folder(work, "left") &&
+    return sync_folder(store, "..", work->fault) && sync_folder(store, ".", work->fault) &&
+           remove_from_upgrade_folder(work, "left") &&
            remove_from_upgrade_folder(work, "halt/" STATE) &&
            remove_from_upgrade_folder(work, "halt/" HELD);
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "node/backup/backup.h"
+#include "node/base/durable.h"
 #include "node/upgrade/internal.h"
 
 #define EXIT_COUNTS_MS 10000 /* a node that was restarted after an exit might exit again */
@@ -174,6 +175,14 @@ static enum runtime_backup choose_backup(const struct switch_record *record)
     return record->stage == SWITCH_INSTALLING ? RUNTIME_BACKUP_SAME : RUNTIME_BACKUP_NEW;
 }
 
+/* Syncs the node's upgrade-info.json, which the new version reads at each of its starts. */
+static bool sync_request(const struct agent *agent, struct fault *fault)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    snprintf(path, sizeof path, "%s/data/" UPGRADE_INFO_FILE, agent->upgrade->program.tree.home);
+    return durable_sync_path(path, fault);
+}
+
 bool supervised_begin_step(struct agent *agent, struct node_step *step, struct fault *fault)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
@@ -190,7 +199,7 @@ bool supervised_begin_step(struct agent *agent, struct node_step *step, struct f
     step->backup = choose_backup(&record);
     if (step->kind == STEP_REINIT)
         switch_record_begin_install(&record, versions_fingerprint(agent, plan->name));
-    if (!save_record(agent, &record, fault))
+    if (!sync_request(agent, fault) || !save_record(agent, &record, fault))
         return false;
     step->version = *at_height->record.target ? at_height->record.target
                                               : versions_get_target(agent, plan->name);

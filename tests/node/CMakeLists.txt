@@ -68,6 +68,8 @@ stagger_test(test_upgrade_switch SOURCES test_upgrade_switch.c LIBS stagger_node
 stagger_test(test_upgrade_history SOURCES test_upgrade_history.c LIBS stagger_node)
 stagger_test(test_launch SOURCES test_launch.c LIBS stagger_node)
 stagger_test(test_sandbox SOURCES test_sandbox.c LIBS stagger_node)
+stagger_test(test_durable SOURCES test_durable.c LIBS stagger_node)
+stagger_test(test_signer_watch SOURCES test_signer_watch.c LIBS stagger_node)
 stagger_test(test_errand SOURCES test_errand.c LIBS stagger_node)
 stagger_test(test_board SOURCES test_board.c LIBS stagger_node)
 if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the tool is made to die at every call by wrapping them

@@ -339,6 +339,17 @@ class Room(Case):
         self.assertRegex(self.roll_back(), "^ended restore ok")
         self.assertEqual(host.read_view(), host.views["old"])
 
+    def test_a_rollback_returns_the_signer_that_a_version_has_emptied(self):
+        for line, present, wanted in (("priv_validator_laddr", "", "old:1"), ("priv_validator_laddr", "new:1", "new:1"),
+                                      ("[priv-validator]\nladdr", "", "old:1")):
+            with self.subTest(line, present=present):
+                host = self.make_host()
+                (host.config / "config.toml").write_text(f'{line} = "old:1"\n')
+                host.install_v2()
+                (host.config / "config.toml").write_text(f'{line} = "{present}"\n')
+                self.assertRegex(self.roll_back(), "^ended restore ok")
+                self.assertEqual((host.config / "config.toml").read_text(), f'{line} = "{wanted}"\n')
+
     def test_a_home_that_is_only_read_keeps_no_version_from_returning(self):
         host = self.make_host()
         words = ["--runtime=command", *(f"--command-{step}=true" for step in ("stop", "start", "reinit", "restore"))]
