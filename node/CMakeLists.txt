@@ -342,6 +342,7 @@ add_library(stagger_node STATIC
     rollcall/rollcall.c
     rollcall/tally.c
     rpc/http.c
+    rpc/kinds.c
     rpc/pace.c
     rpc/params.c
     rpc/parse.c
@@ -351,6 +352,7 @@ add_library(stagger_node STATIC
     rpc/reply_set.c
     rpc/reply_tx.c
     rpc/rpc.c
+    rpc/sieve.c
     rpc/url.c
     runtime/early_backup.c
     runtime/hook_check.c

@@ -128,8 +128,8 @@ static void block_go_on(struct compare *compare, struct compare_block *block, ui
     else if (block->has_commit)
         page_ask(compare, block, tag);
     else
-        job_call(&compare->job, "block", params_height(block->height + 1), block->endpoint,
-                 behind_done, tag);
+        job_call(&compare->job, RPC_BLOCK_WITHOUT_TXS, params_height(block->height + 1),
+                 block->endpoint, behind_done, tag);
 }
 
 /* --- the header, from the commit or else from the block --- */
@@ -154,7 +154,8 @@ static void header_done(struct job *job, uint32_t tag, const struct rpc_answer *
     bool refused = answer->outcome == RPC_REFUSED, first = refused && !block->refused;
     block->refused = refused;
     if (first) {
-        job_call(job, "block", params_height(block->height), block->endpoint, header_done, tag);
+        job_call(job, RPC_BLOCK_WITHOUT_TXS, params_height(block->height), block->endpoint,
+                 header_done, tag);
         return;
     }
     if (answer->outcome != RPC_OK) {

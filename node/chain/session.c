@@ -97,8 +97,10 @@ static struct session *open_on(const char *command, const struct settings *setti
     session->borrows_loop = loop != NULL;
     assert(session->loop);
     session->rpc = session_rpc(settings, session->loop, fault);
-    if (session->rpc)
+    if (session->rpc) {
+        rpc_allow_large_blocks(session->rpc);
         session->chain = session_network(settings, session->loop, session->rpc, chain_id, fault);
+    }
     if (!session->chain)
         session_close(&session);
     return session;

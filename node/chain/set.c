@@ -81,7 +81,8 @@ static void header_done(struct job *job, uint32_t of_block, const struct rpc_ans
     struct block_id id;
     struct fault fault;
     if (answer->outcome == RPC_REFUSED && !of_block) {
-        job_call(job, "block", params_height(s->height - 1), ask->endpoint, header_done, true);
+        job_call(job, RPC_BLOCK_WITHOUT_TXS, params_height(s->height - 1), ask->endpoint,
+                 header_done, true);
         return;
     }
     s->header_refused = answer->outcome == RPC_REFUSED; /* then the set stays unbound */

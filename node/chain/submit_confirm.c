@@ -198,7 +198,7 @@ static void on_block_results(struct job *job, uint32_t endpoint, const struct rp
     bool ok = reply.height == submit->found && submit->found_index < reply.count;
     struct reply_result result = {0};
     if (ok)
-        result = reply.results[submit->found_index];
+        result = reply_results_copy_one(&reply, submit->found_index);
     reply_results_destroy(&reply);
     if (ok)
         report_included(submit, submit->found, &result);

@@ -10,6 +10,7 @@
 
 #include "proto/base/shown.h"
 #include "node/rpc/http.h"
+#include "node/rpc/rpc.h"
 
 #define POLL_MS 15000
 #define POLL_FAST_MS 2000
@@ -131,7 +132,8 @@ static const char *find_partial_warning(const json_t *object)
 static void on_poll_answered(void *owner, void *subject, const struct rpc_http_answer *answer)
 {
     struct alerts *alerts = owner;
-    json_t *object = json_loadb(answer->body ? answer->body : "", answer->size, 0, NULL);
+    struct fault unused;
+    json_t *object = rpc_parse(answer->body, answer->size, &unused);
     const json_t *list =
         alerts->manager ? object : json_object_get(json_object_get(object, "data"), "result");
     const char *warning = find_partial_warning(object);

@@ -20,6 +20,18 @@
 #define BUFFER_FIRST 16384 /* bytes; doubled when they do not do */
 #define BUFFER_KEPT 32768  /* larger ones are not kept between transfers */
 #define ERROR_MAX 320
+#define SHARED_BYTES                                                                               \
+    ((size_t)4 << 20) /* among the replies of one client that do not have the seat */
+#define SHARE_MIN ((size_t)64 << 10)
+#define SHARE_MAX ((size_t)256 << 10)
+
+/* The right to hold a large reply in memory. */
+struct seat {
+    struct rpc_transfer *holder;
+    struct rpc_transfer *waiting; /* the first one of a queue */
+};
+
+static _Thread_local struct seat shared_seat;
 
 struct rpc_transfer {
     struct rpc_http *http;
@@ -29,8 +41,11 @@ struct rpc_transfer {
     void (*leaves)(void *owner, void *subject);
     struct curl_slist *headers; /* of its own; NULL: the usual ones */
     char *body;
-    size_t size, room, headers_size;
-    bool too_large;
+    size_t size, room, received, headers_size;
+    struct sieve sieve; /* if its limit is not 0 */
+    bool is_direct;
+    struct fault refusal;              /* why the body is not wanted; "": it is */
+    struct rpc_transfer *next_waiting; /* for the seat */
     char curl_error[CURL_ERROR_SIZE];
     void *place; /* among the busy ones */
 };
@@ -45,17 +60,75 @@ struct rpc_http {
     zlistx_t *busy, *idle; /* transfers */
     long name_ms;          /* that names may take here */
     struct wake *wake;
+    struct seat *seat, own_seat;
 };
+
+/* --- the seat --- */
+
+void rpc_http_free_body(struct rpc_transfer *transfer)
+{
+    if (transfer->room <= BUFFER_KEPT)
+        return;
+    free(transfer->body);
+    transfer->body = NULL;
+    transfer->room = transfer->size = 0;
+}
+
+static size_t compute_share(const struct rpc_http *http)
+{
+    size_t share = SHARED_BYTES / (http->config.in_flight_max + (size_t)1);
+    share = share < SHARE_MAX ? share : SHARE_MAX;
+    return share > SHARE_MIN ? share : SHARE_MIN;
+}
+
+/* Returns whether the transfer has the seat now. Otherwise it is queued: last, or first if it is direct. */
+static bool take_seat(struct rpc_transfer *transfer)
+{
+    struct seat *seat = transfer->http->seat;
+    struct rpc_transfer *holder = seat->holder;
+    if (holder != NULL && transfer->is_direct && !holder->is_direct) {
+        (void)fault_set(&holder->refusal, "its large reply had to make way for the node's own");
+        rpc_http_free_body(holder);
+        holder = NULL;
+    }
+    if (holder == NULL || holder == transfer) {
+        seat->holder = transfer;
+        return true;
+    }
+    struct rpc_transfer **place = &seat->waiting;
+    for (; *place != NULL; place = &(*place)->next_waiting)
+        if (*place == transfer)
+            return false;
+    for (place = &seat->waiting; *place != NULL && ((*place)->is_direct || !transfer->is_direct);)
+        place = &(*place)->next_waiting;
+    transfer->next_waiting = *place;
+    *place = transfer;
+    return false;
+}
+
+/* Takes a transfer that has ended out of the queue, or hands its seat to the next one, which continues. */
+static void leave_seat(struct rpc_transfer *transfer)
+{
+    struct seat *seat = transfer->http->seat;
+    struct rpc_transfer **place = &seat->waiting;
+    while (*place != NULL && *place != transfer)
+        place = &(*place)->next_waiting;
+    if (*place != NULL)
+        *place = transfer->next_waiting;
+    if (seat->holder != transfer)
+        return;
+    seat->holder = seat->waiting;
+    if (seat->holder == NULL)
+        return;
+    seat->waiting = seat->holder->next_waiting;
+    (void)curl_easy_pause(seat->holder->easy, CURLPAUSE_CONT);
+}
 
 /* --- what curl reads --- */
 
 static bool make_room(struct rpc_transfer *transfer, size_t more)
 {
     size_t wanted = transfer->size + more;
-    if (more > transfer->http->config.reply_max || wanted > transfer->http->config.reply_max) {
-        transfer->too_large = true;
-        return false;
-    }
     if (wanted <= transfer->room)
         return true;
     size_t room = transfer->room == 0 ? BUFFER_FIRST : transfer->room;
@@ -76,6 +149,30 @@ static bool is_stream(const struct rpc_transfer *transfer)
     return transfer->part != NULL && status == 200;
 }
 
+static bool refuse_as_too_long(struct rpc_transfer *transfer)
+{
+    return fault_set(&transfer->refusal, "the reply is larger than %zu bytes",
+                     transfer->http->config.reply_max);
+}
+
+/* Appends bytes to the body, through its sieve if it has one. Returns false with transfer->refusal beyond a limit. */
+static bool keep_bytes(struct rpc_transfer *transfer, const char *bytes, size_t size)
+{
+    transfer->received += size;
+    if (transfer->received > transfer->http->config.reply_max)
+        return refuse_as_too_long(transfer);
+    if (!make_room(transfer, size))
+        return fault_set(&transfer->refusal, "there is no memory for the reply");
+    if (transfer->sieve.limit.memory_max == 0) {
+        memcpy(transfer->body + transfer->size, bytes, size);
+        transfer->size += size;
+        return true;
+    }
+    transfer->size += sieve_pass(&transfer->sieve, bytes, size, transfer->body + transfer->size);
+    return sieve_check_limit(&transfer->sieve, &transfer->refusal);
+}
+
+/* A refusal ends the transfer only at its next bytes, or at its end: curl loses an error of the bytes that it delivers as a pause ends. */
 static size_t on_body(char *bytes, size_t one, size_t size, void *argument)
 {
     struct rpc_transfer *transfer = argument;
@@ -84,10 +181,12 @@ static size_t on_body(char *bytes, size_t one, size_t size, void *argument)
         transfer->part(transfer->http->owner, transfer->subject, bytes, size);
         return size;
     }
-    if (!make_room(transfer, size))
+    if (*transfer->refusal.text)
         return CURL_WRITEFUNC_ERROR;
-    memcpy(transfer->body + transfer->size, bytes, size);
-    transfer->size += size;
+    if (transfer->size + size > compute_share(transfer->http) && !take_seat(transfer))
+        return CURL_WRITEFUNC_PAUSE;
+    if (!keep_bytes(transfer, bytes, size))
+        rpc_http_free_body(transfer);
     return size;
 }
 
@@ -134,11 +233,8 @@ static void keep_idle(struct rpc_http *http, struct rpc_transfer *transfer)
 {
     curl_slist_free_all(transfer->headers);
     transfer->headers = NULL;
-    if (transfer->room > BUFFER_KEPT) {
-        free(transfer->body);
-        transfer->body = NULL;
-        transfer->room = 0;
-    }
+    rpc_http_free_body(transfer);
+    leave_seat(transfer);
     if (zlistx_size(http->busy) == 0)
         free_idle(http);
     zlistx_add_start(http->idle, transfer);
@@ -152,14 +248,14 @@ void rpc_http_drop(struct rpc_http *http, struct rpc_transfer *transfer)
 
 static const char *explain(const struct rpc_transfer *transfer, CURLcode code, char text[ERROR_MAX])
 {
-    if (transfer->too_large || code == CURLE_FILESIZE_EXCEEDED)
-        (void)snprintf(text, ERROR_MAX, "the reply is larger than %zu bytes",
-                       transfer->http->config.reply_max);
+    if (*transfer->refusal.text)
+        (void)snprintf(text, ERROR_MAX, "%.300s", transfer->refusal.text);
     else if (transfer->headers_size > HEADERS_MAX)
         (void)snprintf(text, ERROR_MAX, "the reply's head is larger than %d bytes", HEADERS_MAX);
     else if (code ==
              CURLE_PARTIAL_FILE) /* curl_error may be of an earlier attempt on a dead connection */
-        (void)snprintf(text, ERROR_MAX, "the reply was cut off after %zu bytes", transfer->size);
+        (void)snprintf(text, ERROR_MAX, "the reply was cut off after %zu bytes",
+                       transfer->received);
     else if (transfer->curl_error[0] != '\0')
         (void)snprintf(text, ERROR_MAX, "%s", transfer->curl_error);
     else
@@ -197,7 +293,9 @@ static void finish(struct rpc_http *http, CURL *easy, CURLcode code)
     char text[ERROR_MAX];
     CURLcode got = curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&transfer);
     assert(got == CURLE_OK && transfer->easy == easy);
-    if (code == CURLE_OK) {
+    if (code == CURLE_FILESIZE_EXCEEDED)
+        (void)refuse_as_too_long(transfer);
+    if (code == CURLE_OK && !*transfer->refusal.text) {
         got = curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &answer.status);
         assert(got == CURLE_OK);
         answer.body = transfer->size == 0 ? "" : transfer->body;
@@ -350,8 +448,8 @@ static struct rpc_transfer *take_transfer(struct rpc_http *http)
         assert(transfer->easy != NULL);
         set_common(http, transfer);
     }
-    transfer->size = transfer->headers_size = 0;
-    transfer->too_large = false;
+    transfer->size = transfer->received = transfer->headers_size = 0;
+    transfer->refusal.text[0] = '\0';
     transfer->curl_error[0] = '\0';
     transfer->place = zlistx_add_end(http->busy, transfer);
     return transfer;
@@ -420,6 +518,10 @@ struct rpc_transfer *rpc_http_send(struct rpc_http *http, const struct rpc_http_
     transfer->subject = subject;
     transfer->part = request->part;
     transfer->leaves = request->leaves;
+    transfer->is_direct = request->is_direct;
+    transfer->sieve = (struct sieve){.memory = 0};
+    if (request->limit != NULL)
+        transfer->sieve.limit = *request->limit;
     SET(easy, CURLOPT_URL, request->url->text);
     SET(easy, CURLOPT_USERNAME, request->url->user);
     SET(easy, CURLOPT_PASSWORD, request->url->password);
@@ -460,6 +562,7 @@ struct rpc_http *rpc_http_create(zloop_t *loop, const struct rpc_http_config *co
                               .idle = zlistx_new(),
                               .name_ms = NAME_MS,
                               .headers = make_headers()};
+    http->seat = config->shares_seat ? &shared_seat : &http->own_seat;
     http->wake = wake_create(loop, on_time, http);
     assert(http->multi != NULL && http->wake != NULL);
     set_multi(http);

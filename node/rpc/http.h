@@ -5,12 +5,17 @@
  *     finished transfers         --> rpc_http_done()
  *
  * Transfers over one connection follow each other (keep-alive); several at once use several connections.
+ *
+ * Many replies at once take little more memory than one. Each can grow to its share of a few megabytes; beyond that it needs the seat, of
+ * which there is one, and stays in its socket until that is free. A direct request takes the seat from one that is not, which fails, so
+ * that no stranger can delay the operator's own node.
  */
 #ifndef STAGGER_NODE_RPC_HTTP_H
 #define STAGGER_NODE_RPC_HTTP_H
 
 #include <czmq.h>
 
+#include "node/rpc/sieve.h"
 #include "node/rpc/url.h"
 
 struct rpc_http;
@@ -22,6 +27,7 @@ struct rpc_http_config {
     int64_t timeout_ms;
     size_t reply_max;
     uint32_t in_flight_max; /* connections that are kept open */
+    bool shares_seat;       /* with the thread's other clients that do; otherwise it has its own */
 };
 
 struct rpc_http_answer {
@@ -48,6 +54,8 @@ struct rpc_http_request {
     const char *method; /* "POST", "GET", "DELETE", "PUT" */
     const char *body;   /* of a POST or PUT */
     size_t size;
+    const struct sieve_limit
+        *limit; /* for a reply of JSON; copied. NULL: the body is kept as it comes */
     /* "Name: value" beside the usual ones, ends with NULL; NULL: none */
     const char *const *headers;
     /* The connection stands, and the request is sent next: from here on it may have been taken. NULL: nobody asks. */
@@ -63,6 +71,8 @@ struct rpc_http_request {
  */
 struct rpc_transfer *rpc_http_send(struct rpc_http *http, const struct rpc_http_request *request,
                                    void *subject);
+/* Frees the body of the answer, from within rpc_http_done(), when it has been parsed. */
+void rpc_http_free_body(struct rpc_transfer *transfer);
 /* Ends one without a word; not from within part(). */
 void rpc_http_drop(struct rpc_http *http, struct rpc_transfer *transfer);
 

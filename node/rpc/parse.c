@@ -3,6 +3,7 @@
 
 #include "node/base/field.h"
 #include "node/rpc/rpc.h"
+#include "node/rpc/sieve.h"
 
 /* --- limits, before a tree is built --- */
 
@@ -33,20 +34,15 @@ static bool is_minus_zero(const char *at, const char *end)
 static bool within_limits(const char *text, size_t size, struct fault *fault)
 {
     const char *end = text + size;
-    uint32_t depth = 0, values = 0, containers = 0;
+    uint32_t depth = 0;
     for (const char *at = text; at < end; at++) {
         if (*at == '"') {
             at = behind_string(at, end) - 1;
         } else if (*at == '[' || *at == '{') {
             if (++depth > RPC_DEPTH_MAX)
                 return fault_set(fault, "reply: nests deeper than %d", RPC_DEPTH_MAX);
-            if (++containers > RPC_CONTAINERS_MAX)
-                return fault_set(fault, "reply: has more than %d lists and objects",
-                                 RPC_CONTAINERS_MAX);
         } else if (*at == ']' || *at == '}') {
             depth -= depth > 0 ? 1 : 0; /* what does not match is for the parser */
-        } else if (*at == ',' && ++values > RPC_VALUES_MAX) {
-            return fault_set(fault, "reply: has more than %d values", RPC_VALUES_MAX);
         } else if (*at == '-' && is_minus_zero(at, end)) {
             return fault_set(fault, "reply: has the number -0");
         }
@@ -55,6 +51,13 @@ static bool within_limits(const char *text, size_t size, struct fault *fault)
 }
 
 json_t *rpc_parse(const char *text, size_t size, struct fault *fault)
+{
+    struct sieve sieve = {.limit.memory_max = RPC_MEMORY_USUAL};
+    (void)sieve_pass(&sieve, text, size, NULL);
+    return sieve_check_limit(&sieve, fault) ? rpc_parse_measured(text, size, fault) : NULL;
+}
+
+json_t *rpc_parse_measured(const char *text, size_t size, struct fault *fault)
 {
     json_error_t error;
     if (size == 0) {

@@ -80,9 +80,13 @@ struct reply_result {
 
 struct reply_results {
     int64_t height;
-    struct reply_result *results;
+    struct reply_entry { /* a reply_result that takes only the room that its log needs */
+        struct tx_result bound;
+        char codespace[REPLY_CODESPACE_MAX];
+        const char *log;
+    } * results;
     uint32_t count;
-    void *memory;
+    void *memory; /* owned: the data and the logs */
 };
 
 struct reply_headers { /* blockchain: newest first, 20 at most */
@@ -144,6 +148,13 @@ MUST_CHECK bool reply_abci_info(const json_t *result, struct reply_abci_info *ou
 /* Takes page 1, 2 ... of V(height). False with a fault when that is not what was asked for, or does not fit the first page. */
 MUST_CHECK bool reply_set_take(struct reply_set *set, int64_t height, uint32_t page,
                                const struct reply_validators *reply, struct fault *fault);
+
+/* Returns a copy of one result, whose bound.data still points into `reply`. */
+struct reply_result reply_results_copy_one(const struct reply_results *reply, uint32_t index);
+
+/* These free the transactions of a block, and the data and logs of results, for a caller that keeps the rest. Their counts stay. */
+void reply_block_free_txs(struct reply_block *reply);
+void reply_results_free_bytes(struct reply_results *reply);
 
 void reply_validators_destroy(struct reply_validators *reply);
 void reply_block_destroy(struct reply_block *reply);

@@ -196,11 +196,18 @@ bool reply_block(const json_t *result, struct reply_block *out, struct fault *fa
     return false;
 }
 
+void reply_block_free_txs(struct reply_block *reply)
+{
+    free(reply->txs);
+    free(reply->memory);
+    reply->txs = NULL;
+    reply->memory = NULL;
+}
+
 void reply_block_destroy(struct reply_block *reply)
 {
     free(reply->last_commit.sigs);
-    free(reply->txs);
-    free(reply->memory);
+    reply_block_free_txs(reply);
     *reply = (struct reply_block){0};
 }
 

@@ -1,4 +1,6 @@
+#include <assert.h>
 #include <openssl/sha.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -40,7 +42,7 @@ static bool read_tx_result(const struct field *at, struct reply_result *out)
 
 /* --- block_results --- */
 
-/* Room for the data of all results. */
+/* Room for the data and the logs of all results. */
 static bool measure_data(const struct field *list, uint32_t count, size_t *room)
 {
     *room = 0;
@@ -48,7 +50,8 @@ static bool measure_data(const struct field *list, uint32_t count, size_t *room)
         struct field at = field_entry(list, i), data;
         if (!field_in(&at, "data", &data))
             return false;
-        *room += field_base64_room(&data);
+        size_t log = json_string_length(json_object_get(at.value, "log"));
+        *room += field_base64_room(&data) + (log < REPLY_LOG_MAX ? log + 1 : REPLY_LOG_MAX);
     }
     return true;
 }
@@ -63,14 +66,21 @@ static bool read_results(const struct field *top, struct reply_results *out)
         return false;
     uint8_t *bytes = out->memory = reply_allocate(room, 1);
     out->results = reply_allocate(count, sizeof *out->results);
-    for (; out->count < count; out->count++, used += size) {
+    for (; out->count < count; out->count++) {
         struct field at = field_entry(&list, out->count), data;
-        struct reply_result *result = &out->results[out->count];
-        if (!read_tx_result(&at, result) || !field_in(&at, "data", &data) ||
+        struct reply_result result = {.log = ""};
+        struct reply_entry *entry = &out->results[out->count];
+        if (!read_tx_result(&at, &result) || !field_in(&at, "data", &data) ||
             !field_base64_any(&data, bytes + used, room - used, &size))
             return false;
-        result->bound.data = size == 0 ? NULL : bytes + used;
-        result->bound.data_size = size;
+        entry->bound = result.bound;
+        entry->bound.data = size == 0 ? NULL : bytes + used;
+        entry->bound.data_size = size;
+        memcpy(entry->codespace, result.codespace, sizeof entry->codespace);
+        size_t log_size = strlen(result.log) + 1;
+        assert(size + log_size <= room - used);
+        entry->log = memcpy(bytes + used + size, result.log, log_size);
+        used += size + log_size;
     }
     return true;
 }
@@ -83,6 +93,27 @@ bool reply_results(const json_t *result, struct reply_results *out, struct fault
         return true;
     reply_results_destroy(out);
     return false;
+}
+
+struct reply_result reply_results_copy_one(const struct reply_results *reply, uint32_t index)
+{
+    assert(index < reply->count);
+    const struct reply_entry *entry = &reply->results[index];
+    struct reply_result result = {.bound = entry->bound};
+    memcpy(result.codespace, entry->codespace, sizeof result.codespace);
+    snprintf(result.log, sizeof result.log, "%s", entry->log);
+    return result;
+}
+
+void reply_results_free_bytes(struct reply_results *reply)
+{
+    for (uint32_t i = 0; i < reply->count; i++) {
+        reply->results[i].bound.data = NULL;
+        reply->results[i].bound.data_size = 0;
+        reply->results[i].log = "";
+    }
+    free(reply->memory);
+    reply->memory = NULL;
 }
 
 void reply_results_destroy(struct reply_results *reply)

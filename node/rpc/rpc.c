@@ -5,12 +5,14 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "node/base/wake.h"
 #include "node/rpc/http.h"
+#include "node/rpc/kinds.h"
 #include "node/rpc/pace.h"
 #include "node/rpc/refusal.h"
 #include "node/rpc/reply.h"
@@ -21,6 +23,9 @@
 #define TIMEOUT_MS 10000
 #define IN_FLIGHT_MAX 16
 #define REPLY_MAX ((size_t)64 << 20)
+#define LARGE_BLOCK_MEMORY (3 * REPLY_MAX + RPC_MEMORY_USUAL)
+#define TRIM_BYTES                                                                                 \
+    ((size_t)256 << 10) /* after a larger reply, its memory goes back to the system */
 #define REST_FIRST_MS 1000
 #define REST_MAX_MS 60000
 /* How long a stand-in for /status is asked first: a node that has just started tells it in a moment. */
@@ -30,7 +35,7 @@
 #define TEXT_MAX 640 /* a URL, a method and a fault */
 
 /* What shows a node's head: whatever answers a call of the first one. reply_status() reads them all. */
-static const char *const heads[] = {"status", "commit", "block"};
+static const char *const heads[] = {"status", "commit", RPC_BLOCK_WITHOUT_TXS};
 #define HEAD_COUNT (sizeof heads / sizeof heads[0])
 
 struct endpoint {
@@ -50,7 +55,8 @@ struct call {
     uint64_t ticket;
     char *method, *body;
     size_t size;
-    bool is_head; /* a call of heads[0] at one endpoint, tried as: */
+    struct sieve_limit limit; /* of its reply */
+    bool is_head;             /* a call of heads[0] at one endpoint, tried as: */
     uint32_t head;
     bool brief;        /* the first of them has taken all the time */
     uint32_t wanted;   /* an endpoint or RPC_ANY */
@@ -71,7 +77,7 @@ struct call {
 struct rpc {
     zloop_t *loop;
     struct rpc_http *http;
-    bool begins_with_own;
+    bool begins_with_own, allows_large_blocks;
     char *ca_file;
     struct endpoint endpoints[RPC_ENDPOINTS_MAX];
     uint32_t endpoint_count, in_flight_max;
@@ -185,6 +191,7 @@ static void begin_call(struct rpc *rpc, struct call *call, uint32_t endpoint)
         .method = "POST",
         .body = call->body,
         .size = call->size,
+        .limit = &call->limit,
         .is_direct = endpoint == 0 && rpc->begins_with_own,
         .timeout_ms = call->brief ? rpc->timeout_ms / BRIEF : 0,
     };
@@ -273,8 +280,13 @@ static uint32_t kind_of(const char *method, const json_t *params)
 }
 
 /* Takes the reference of params. */
-static void write_call(struct call *call, const char *method, json_t *params)
+static void write_call(const struct rpc *rpc, struct call *call, const char *name, json_t *params)
 {
+    const struct rpc_kind kind = rpc_kind_find(name);
+    const char *method = kind.method;
+    call->limit = kind.limit;
+    if (rpc->allows_large_blocks && strcmp(name, "block") == 0)
+        call->limit.memory_max = LARGE_BLOCK_MEMORY;
     call->kind = kind_of(method, params);
     free(call->method);
     free(call->body);
@@ -282,6 +294,11 @@ static void write_call(struct call *call, const char *method, json_t *params)
     assert(call->method);
     call->body = write_request(call->ticket, method, params);
     call->size = strlen(call->body);
+}
+
+void rpc_allow_large_blocks(struct rpc *rpc)
+{
+    rpc->allows_large_blocks = true;
 }
 
 uint64_t rpc_call(struct rpc *rpc, const char *method, json_t *params, uint32_t endpoint,
@@ -296,7 +313,7 @@ uint64_t rpc_call(struct rpc *rpc, const char *method, json_t *params, uint32_t 
     call->is_head = endpoint != RPC_ANY && strcmp(method, heads[0]) == 0;
     if (call->is_head && zclock_mono() < rpc->endpoints[endpoint].head_until_ms)
         call->head = rpc->endpoints[endpoint].head;
-    write_call(call, call->is_head ? heads[call->head] : method, params);
+    write_call(rpc, call, call->is_head ? heads[call->head] : method, params);
     call->done = done;
     call->owner = owner;
     call->is_urgent = strncmp(method, "broadcast_", strlen("broadcast_")) == 0;
@@ -384,7 +401,7 @@ static bool try_other_head(struct rpc *rpc, struct call *call, const struct rpc_
     call->brief = reply->status == 0;
     call->tried = call->later = 0;
     call->until_ms = 0;
-    write_call(call, heads[call->head], NULL);
+    write_call(rpc, call, heads[call->head], NULL);
     call->place = zlistx_add_start(rpc->waiting, call);
     return true;
 }
@@ -467,7 +484,8 @@ static enum verdict read_answer(const struct call *call, const struct rpc_http_a
     enum verdict verdict = read_status(reply, fault);
     if (verdict != ANSWERED)
         return verdict;
-    *tree = rpc_parse(reply->body, reply->size, &why);
+    *tree = rpc_parse_measured(reply->body, reply->size, &why);
+    rpc_http_free_body(call->transfer); /* the tree's reader needs the room */
     if (*tree == NULL || !rpc_envelope(*tree, call->ticket, envelope, &why)) {
         if (reply->status == 200)
             *fault = why;
@@ -518,6 +536,8 @@ static void on_answer(void *owner, void *subject, const struct rpc_http_answer *
         answer_call(rpc, call, &answer);
     }
     json_decref(tree);
+    if (reply->size > TRIM_BYTES)
+        (void)malloc_trim(0);
     begin_calls(rpc);
 }
 
@@ -596,6 +616,7 @@ static bool configure(struct rpc *rpc, const struct rpc_config *config, struct f
         .timeout_ms = rpc->timeout_ms,
         .reply_max = config->reply_max == 0 ? REPLY_MAX : config->reply_max,
         .in_flight_max = rpc->in_flight_max,
+        .shares_seat = true,
     };
     rpc->http = rpc_http_create(rpc->loop, &http, on_answer, rpc);
     return true;

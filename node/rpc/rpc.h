@@ -29,9 +29,9 @@
  *
  * What CometBFT's refusals mean stands in refusal.h.
  *
- * I1 A reply is cut off while it arrives beyond reply_max bytes; it nests at most RPC_DEPTH_MAX deep, has at most
- *    RPC_VALUES_MAX values and RPC_CONTAINERS_MAX lists and objects (a tree takes 100 times the text's memory at
- *    worst), no name twice in an object, nothing behind it.
+ * I1 A reply is cut off while it arrives beyond reply_max bytes, or as soon as it would take more memory than its kind can (kinds.c,
+ *    which also names the parts that arrive empty). Only one large reply is held at a time (http.h). It nests at most RPC_DEPTH_MAX deep,
+ *    has no name twice in an object, nothing behind it.
  * I2 A try ends within its time-out, with up to 3 seconds of it for connecting (name, TCP, TLS).
  * I3 https checks the peer's certificate against ca_file or the system's; redirects are not followed, proxies,
  *    cookies and .netrc not used; users and passwords of URLs go to their endpoint and are never shown.
@@ -50,8 +50,9 @@
 #define RPC_ENDPOINTS_MAX 16
 #define RPC_ANY UINT32_MAX /* whichever endpoint is well */
 #define RPC_DEPTH_MAX 32
-#define RPC_VALUES_MAX (8 << 20)
-#define RPC_CONTAINERS_MAX (1 << 20)
+#define RPC_MEMORY_USUAL ((size_t)32 << 20) /* that a reply can take, unless its kind has a limit */
+/* To be called instead of "block" for a header or the last commit. The list of transactions arrives empty, so a block of any size fits. */
+#define RPC_BLOCK_WITHOUT_TXS "block without txs"
 
 struct rpc;
 struct query;
@@ -94,6 +95,10 @@ struct rpc *rpc_create(zloop_t *loop, const struct rpc_config *config, struct fa
  * zloop may still call what was registered before. */
 void rpc_destroy(struct rpc **rpc);
 
+/* Lets a "block" take as much memory as the largest one needs that fits into reply_max. This is for commands: on the chains that have such
+ * blocks, the agent reads no transactions. */
+void rpc_allow_large_blocks(struct rpc *rpc);
+
 uint32_t rpc_endpoint_count(const struct rpc *rpc);
 /* without user and password */
 const char *rpc_endpoint_url(const struct rpc *rpc, uint32_t endpoint);
@@ -130,10 +135,12 @@ json_t *params_page(int64_t height, uint32_t page);
 json_t *params_query(const struct query *query, int64_t height);
 json_t *params_bytes(const char *name, const uint8_t *bytes, size_t size);
 
-/* --- text of a reply; for rpc.c and tests --- */
+/* --- text of a reply --- */
 
-/* Parses a reply's text with all limits: the tree (json_decref), or NULL. */
+/* Parses JSON from another process with all limits, RPC_MEMORY_USUAL among them: the tree (json_decref), or NULL. */
 json_t *rpc_parse(const char *text, size_t size, struct fault *fault);
+/* Does the same for a text that has passed a sieve (sieve.h), and so is known to fit into memory. */
+json_t *rpc_parse_measured(const char *text, size_t size, struct fault *fault);
 
 struct rpc_envelope {     /* borrows the tree */
     const json_t *result; /* NULL: refused */

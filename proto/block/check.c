@@ -103,7 +103,13 @@ bool header_check_results(const struct header *next, const struct tx_result *res
 {
     struct hash computed = {0};
     results_hash(results, count, computed.bytes);
-    return same(next, &next->last_results_hash, &computed,
+    return header_check_results_hash(next, &computed, fault);
+}
+
+bool header_check_results_hash(const struct header *next, const struct hash *computed,
+                               struct fault *fault)
+{
+    return same(next, &next->last_results_hash, computed,
                 "the results of the previous block do not match last_results_hash", fault);
 }
 

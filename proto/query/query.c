@@ -8,7 +8,7 @@
 #include "proto/base/text.h"
 #include "proto/base/stranger.h"
 
-#define UNPACKED_MAX ((size_t)64 << 20) /* whatever the reply's size */
+#define UNPACKED_MAX ((size_t)32 << 20) /* whatever the reply's size */
 
 void *query_unpack(struct arena *arena, const ProtobufCMessageDescriptor *type,
                    const uint8_t *bytes, size_t size, const char *what, struct fault *fault)

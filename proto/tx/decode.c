@@ -6,6 +6,9 @@
 
 #include "proto/tx/internal.h"
 
+/* Enough for the largest transaction and its copies at each level. Only one that is padded with tiny fields needs more. */
+#define DECODED_MAX (6 * TX_SIZE_MAX)
+
 static bool memory_short(struct fault *fault)
 {
     return fault_set(fault, "transaction: too much to unpack");
@@ -93,7 +96,7 @@ bool tx_decode(const uint8_t *bytes, size_t size, struct tx_decoded *tx, struct 
     *tx = (struct tx_decoded){0};
     if (size == 0 || size > TX_SIZE_MAX)
         return fault_set(fault, "transaction: %zu bytes; expected 1 to %zu", size, TX_SIZE_MAX);
-    arena_begin(&tx->memory, ARENA_BUDGET(size));
+    arena_begin(&tx->memory, ARENA_BUDGET(size) < DECODED_MAX ? ARENA_BUDGET(size) : DECODED_MAX);
     if (!raw_read(bytes, size, tx, fault)) {
         tx_decoded_destroy(tx);
         return false;

@@ -10,6 +10,9 @@ stagger_script(test_chain_driver_network run 300 TOOLS chain_probe)
 stagger_script(test_submit_network run 300 TOOLS chain_probe)
 stagger_pytest(test_gossip_net run 300 test_gossip_net.py TOOLS gossip_node PROPERTIES COST 60)
 stagger_script(gossip_hostile long 900 TOOLS gossip_node)
+if(NOT STAGGER_SANITIZE) # which keep freed memory
+    stagger_pytest(test_reply_memory devnet 600 test_reply_memory.py)
+endif()
 
 # --- what operators see and are told ---
 

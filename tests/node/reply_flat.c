@@ -275,8 +275,10 @@ static bool read_results(const json_t *result, struct flat *flat, struct fault *
     if (!reply_results(result, &reply, fault))
         return failed(&reply, sizeof reply, fault);
     add_number(flat, "height", reply.height);
-    for (uint32_t i = 0; i < reply.count; i++)
-        add_result(flat, i, &reply.results[i]);
+    for (uint32_t i = 0; i < reply.count; i++) {
+        const struct reply_result one = reply_results_copy_one(&reply, i);
+        add_result(flat, i, &one);
+    }
     add_derived(flat, "results", reply.count);
     reply_results_destroy(&reply);
     return true;

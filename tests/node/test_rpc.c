@@ -356,6 +356,46 @@ static void test_in_flight(void **state)
     client_close(&client);
 }
 
+static void count_large_answer(void *owner, const struct rpc_answer *answer)
+{
+    struct client *client = owner;
+    client->answers += json_string_length(answer->result) > 0;
+    client->done = --client->left == 0;
+}
+
+/* They wait for each other, in two clients. Neither one that is refused nor one that is cancelled keeps the others waiting. */
+static void test_large_replies_take_turns(void **state)
+{
+    const char *urls[] = {servers.urls[0]};
+    const struct rpc_config config = {
+        .urls = urls, .url_count = 1, .timeout_ms = 60000, .reply_max = 2 * REPLY_MAX};
+    struct client client;
+    struct fault fault;
+    (void)state;
+    client_open(&client, &config);
+    struct rpc *both[] = {client.rpc, rpc_create(client.loop, &config, &fault)};
+    for (uint32_t i = 0; i < 24; i++) {
+        json_t *size = json_pack("{s:i}", "size", 200000 + (int)i * 30000);
+        (void)rpc_call(both[i % 2], "huge", size, 0, count_large_answer, &client);
+        if (i % 6 == 0)
+            (void)rpc_call(client.rpc, "huge_chunked", NULL, 0, count_large_answer, &client);
+    }
+    client.left = 28;
+    rpc_wait(client.loop, &client.done);
+    assert_int_equal(client.answers, 24);
+    for (uint32_t i = 0; i < 8; i++)
+        (void)rpc_call(both[1], "huge", json_pack("{s:i}", "size", 2000000), 0, count_large_answer,
+                       &client);
+    client.left = 1;
+    client.done = false;
+    rpc_wait(client.loop, &client.done);
+    rpc_destroy(&both[1]);
+    client.left = 0;
+    ask(&client, "huge", json_pack("{s:i}", "size", 2000000), 0);
+    assert_int_equal(client.outcome, RPC_OK);
+    client_close(&client);
+}
+
 /* --- cancelling, calling on, giving up --- */
 
 static void test_cancel(void **state)
@@ -568,15 +608,25 @@ static int stop_servers(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_tricks),      cmocka_unit_test(test_params),
-        cmocka_unit_test(test_failover),    cmocka_unit_test(test_put_off),
-        cmocka_unit_test(test_retry_after), cmocka_unit_test(test_all_rest),
-        cmocka_unit_test(test_rest_ends),   cmocka_unit_test(test_unreachable),
-        cmocka_unit_test(test_keep_alive),  cmocka_unit_test(test_in_flight),
-        cmocka_unit_test(test_cancel),      cmocka_unit_test(test_calls_from_done),
-        cmocka_unit_test(test_destroy),     cmocka_unit_test(test_slow_name),
-        cmocka_unit_test(test_wrong_urls),  cmocka_unit_test(test_user),
-        cmocka_unit_test(test_tls),         cmocka_unit_test(test_suspicion),
+        cmocka_unit_test(test_tricks),
+        cmocka_unit_test(test_params),
+        cmocka_unit_test(test_failover),
+        cmocka_unit_test(test_put_off),
+        cmocka_unit_test(test_retry_after),
+        cmocka_unit_test(test_all_rest),
+        cmocka_unit_test(test_rest_ends),
+        cmocka_unit_test(test_unreachable),
+        cmocka_unit_test(test_keep_alive),
+        cmocka_unit_test(test_in_flight),
+        cmocka_unit_test(test_cancel),
+        cmocka_unit_test(test_calls_from_done),
+        cmocka_unit_test(test_destroy),
+        cmocka_unit_test(test_slow_name),
+        cmocka_unit_test(test_wrong_urls),
+        cmocka_unit_test(test_user),
+        cmocka_unit_test(test_tls),
+        cmocka_unit_test(test_suspicion),
+        cmocka_unit_test(test_large_replies_take_turns),
     };
     zsys_handler_set(NULL);
     return cmocka_run_group_tests(tests, start_servers, stop_servers);

@@ -1,4 +1,5 @@
 /* The text of replies before anyone reads values: limits, JSON and the envelope. */
+#include <malloc.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,6 +8,9 @@
 
 #include <cmocka.h>
 
+#include "node/base/json_value.h"
+#include "node/rpc/kinds.h"
+#include "node/rpc/reply.h"
 #include "node/rpc/rpc.h"
 
 #define HEAD "{\"jsonrpc\":\"2.0\",\"id\":7,"
@@ -41,22 +45,164 @@ static void test_limits(void **state)
         assert_true(is_parsed(quoted[i], strlen(quoted[i]), ""));
     assert_false(is_parsed("[-0]", 4, "the number -0"));
     assert_false(is_parsed("[\"-0", 4, "is not JSON"));
-    size_t size = ((size_t)RPC_CONTAINERS_MAX + 2) * 3;
-    char *many = malloc(size);
-    assert_non_null(many);
-    many[0] = '[';
-    for (size_t i = 1; i + 2 < size; i += 3)
-        memcpy(many + i, "[],", 3);
-    assert_false(is_parsed(many, size, "more than 1048576 lists and objects"));
-    free(many);
-    size = ((size_t)RPC_VALUES_MAX + 2) * 2;
-    many = malloc(size);
-    assert_non_null(many);
-    many[0] = '[';
-    for (size_t i = 1; i < size; i++)
-        many[i] = i % 2 == 0 ? ',' : '0';
-    assert_false(is_parsed(many, size, "more than 8388608 values"));
-    free(many);
+}
+
+/* --- memory --- */
+
+/* Returns `begin`, `count` times `piece`, and `end`, to be freed. A %zu in the piece is its number. */
+static char *repeat_piece(const char *begin, const char *piece, size_t count, const char *end)
+{
+    char *text;
+    size_t size;
+    const char *number = strstr(piece, "%zu");
+    FILE *file = open_memstream(&text, &size);
+    fputs(begin, file);
+    for (size_t i = 0; i < count; i++)
+        if (number)
+            fprintf(file, "%.*s%zu%s", (int)(number - piece), piece, i, number + strlen("%zu"));
+        else
+            fputs(piece, file);
+    fputs(end, file);
+    assert_int_equal(fclose(file), 0);
+    return text;
+}
+
+static const struct {
+    const char *begin, *piece, *end;
+} shapes[] = {
+    {"[", "{},", "0]"},
+    {"[", "[],", "0]"},
+    {"[", "0,", "0]"},
+    {"[", "\"\",", "0]"},
+    {"[", "[[[[{\"a\":{\"b\":1.5}}]]]],", "0]"},
+    {"{", "\"%zu\":0,", "\"\":0}"},
+    {"{", "\"%zu\":\"\",", "\"\":0}"},
+};
+
+static size_t allocated, allocated_most;
+
+static void *allocate_counted(size_t size)
+{
+    void *memory = malloc(size);
+    allocated += malloc_usable_size(memory) + sizeof(size_t);
+    allocated_most = allocated > allocated_most ? allocated : allocated_most;
+    return memory;
+}
+
+static void free_counted(void *memory)
+{
+    allocated -= memory ? malloc_usable_size(memory) + sizeof(size_t) : 0;
+    free(memory);
+}
+
+static void test_no_tree_takes_more_than_was_measured(void **state)
+{
+    (void)state;
+    json_set_alloc_funcs(allocate_counted, free_counted);
+    for (size_t i = 0; i < sizeof shapes / sizeof *shapes; i++) {
+        /* Lists and objects have just doubled their room at this count. */
+        char *text = repeat_piece(shapes[i].begin, shapes[i].piece, 8193, shapes[i].end);
+        struct sieve sieve = {.memory = 0};
+        assert_int_equal(sieve_pass(&sieve, text, strlen(text), NULL), strlen(text));
+        allocated_most = 0;
+        assert_true(is_parsed(text, strlen(text), ""));
+        assert_in_range(sieve.memory, allocated_most + strlen(text), 3 * allocated_most);
+        free(text);
+    }
+    json_set_alloc_funcs(malloc, free);
+}
+
+static void test_wide_texts_are_refused(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < sizeof shapes / sizeof *shapes; i++) {
+        char *text = repeat_piece(shapes[i].begin, shapes[i].piece, 600000, shapes[i].end);
+        assert_false(is_parsed(text, strlen(text), "more than 32 MB of memory"));
+        free(text);
+    }
+}
+
+#define A16 "AAAAAAAAAAAAAAAA"
+#define A64 A16 A16 A16 A16
+#define A256 A64 A64 A64 A64
+
+static void test_true_replies_of_large_chains_fit(void **state)
+{
+    static const struct {
+        const char *kind, *begin, *piece;
+        size_t count;
+    } replies[] = {
+        {"block", "{\"txs\":[", "\"" A256 A64 A16 "\",", 85000},
+        {RPC_BLOCK_WITHOUT_TXS, "{\"txs\":[", "\"" A256 A256 "\",", 120000},
+        {"commit", "{\"signatures\":[",
+         "{\"block_id_flag\":2,\"validator_address\":\"" A16 A16
+         "AAAAAAAA\",\"timestamp\":\"" A16 A16 "\",\"signature\":\"" A64 A16 "AAAAAAAA\"},",
+         REPLY_MEMBERS_MAX},
+        {"block_results", "{\"txs_results\":[",
+         "{\"code\":0,\"data\":\"" A64 "\",\"log\":\"\",\"info\":\"\",\"gas_wanted\":\"200000\","
+         "\"gas_used\":\"100000\",\"events\":[\"" A256 A256 A256 "\"],\"codespace\":\"\"},",
+         25000},
+        {"consensus_state", "{\"prevotes\":[", "\"" A64 A64 A16 A16 "\",", 200 * 2 * 350},
+    };
+    struct fault fault;
+    (void)state;
+    for (size_t i = 0; i < sizeof replies / sizeof *replies; i++) {
+        struct sieve sieve = {.limit = rpc_kind_find(replies[i].kind).limit};
+        (void)sieve_pass(&sieve, replies[i].begin, strlen(replies[i].begin), NULL);
+        for (size_t k = 0; k < replies[i].count; k++)
+            (void)sieve_pass(&sieve, replies[i].piece, strlen(replies[i].piece), NULL);
+        if (!sieve_check_limit(&sieve, &fault))
+            fail_msg("%s: %zu bytes: %s", replies[i].kind, sieve.memory, fault.text);
+    }
+}
+
+/* Returns what a sieve for block_results keeps of a text that arrives in pieces of this size, to be freed. */
+static char *pass_in_pieces(const char *text, size_t piece)
+{
+    struct sieve sieve = {.limit = rpc_kind_find("block_results").limit};
+    size_t size = strlen(text), kept = 0;
+    char *out = calloc(1, size + 1);
+    for (size_t at = 0; at < size; at += piece)
+        kept += sieve_pass(&sieve, text + at, size - at < piece ? size - at : piece, out + kept);
+    return out;
+}
+
+static void test_unread_parts_arrive_empty(void **state)
+{
+    static const char *const cases[][2] = {
+        {"{\"events\" : [{\"a\":\"]\\\"}\"},[\"\\\\\"]],\"b\":[1]}", "{\"events\" : [],\"b\":[1]}"},
+        {"[{\"events\":{\"events\":[1]}},[2]]", "[{\"events\":{}},[2]]"},
+        {"[{\"events\":null},[2]]", NULL},
+        {"{\"a\":\"events\",\"b\":[\"events\",[1]],\"events2\":[1],\"event\":[1]}", NULL},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        for (size_t piece = 1; piece <= strlen(cases[i][0]); piece++) {
+            char *kept = pass_in_pieces(cases[i][0], piece);
+            assert_string_equal(kept, cases[i][1] ? cases[i][1] : cases[i][0]);
+            free(kept);
+        }
+}
+
+static void test_a_log_is_cut_between_characters(void **state)
+{
+    static const char piece[] = "a\\\"\\ud83d\\ude00\xe4\xb8\x96\\\\";
+    (void)state;
+    for (size_t shift = 0; shift < sizeof piece; shift++) {
+        char *begin = repeat_piece("{\"log\":\"", "x", shift, "");
+        char *text = repeat_piece(begin, piece, 1000, "\",\"code\":5}");
+        char *kept = pass_in_pieces(text, 7);
+        json_t *whole = json_loads(text, 0, NULL), *cut = json_loads(kept, 0, NULL);
+        assert_in_range(strlen(kept), SIEVE_CUT_BYTES, SIEVE_CUT_BYTES + 50);
+        assert_int_equal(in_number(cut, "code"), 5);
+        assert_memory_equal(in_text(cut, "log"), in_text(whole, "log"),
+                            strlen(in_text(cut, "log")));
+        json_decref(whole);
+        json_decref(cut);
+        free(begin);
+        free(text);
+        free(kept);
+    }
 }
 
 static void test_json(void **state)
@@ -159,6 +305,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_limits),
+        cmocka_unit_test(test_no_tree_takes_more_than_was_measured),
+        cmocka_unit_test(test_wide_texts_are_refused),
+        cmocka_unit_test(test_unread_parts_arrive_empty),
+        cmocka_unit_test(test_a_log_is_cut_between_characters),
+        cmocka_unit_test(test_true_replies_of_large_chains_fit),
         cmocka_unit_test(test_json),
         cmocka_unit_test(test_envelope),
     };
