@@ -8,10 +8,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/base/durable.h"
 #include "node/base/file.h"
 #include "node/base/marked.h"
 #include "node/base/wake.h"
 #include "node/runtime/early_backup.h"
+#include "node/runtime/internal.h"
 #include "node/runtime/node_progress.h"
 #include "node/runtime/signer_watch.h"
 #include "node/backup/config_copy.h"
@@ -551,6 +553,31 @@ bool rollback_ended(struct rollback *rollback, bool ok, char *text, size_t room)
     if (ok && (step == STEP_RESTORE || (step == STEP_START && *rollback->name)))
         tidy_backups(rollback, BACKUP_SACRIFICE_OLDER);
     return false;
+}
+
+static bool is_hook_set(const struct rollback *rollback, enum setting hook)
+{
+    return hook != SETTING_COUNT && settings_given(rollback->config->settings, hook);
+}
+
+/* A binary's `pre-upgrade` changes the settings. The operator's commands and hooks can write anywhere, so the likely disks are synced
+ * whole. The step has succeeded already, so a failure is only reported. */
+void rollback_sync_step(const struct rollback *rollback, enum coord_step_kind step)
+{
+    const char *home = get_home(rollback);
+    char config[PLACE_MAX];
+    struct fault fault;
+    if (!home || (step != STEP_REINIT && step != STEP_RESTORE))
+        return;
+    snprintf(config, sizeof config, "%s/config", home);
+    bool has_run_commands = rollback->driver->runs_commands ||
+                            is_hook_set(rollback, runtime_step_hooks[step].pre) ||
+                            is_hook_set(rollback, runtime_step_hooks[step].post);
+    bool good = has_run_commands
+                    ? durable_sync_disk(home, &fault) && durable_sync_disk("/usr/local/bin", &fault)
+                    : durable_sync_path(config, &fault);
+    if (!good)
+        runtime_note(rollback->runtime, "%s", fault.text);
 }
 
 /* --- creation and destruction --- */

@@ -38,6 +38,9 @@ void rollback_step(struct rollback *rollback, void *driver, const struct runtime
  * to remove old backups. */
 bool rollback_ended(struct rollback *rollback, bool ok, char *text, size_t room);
 
+/* Syncs what other programs have written in a step that changes the version. Call it after the step's hooks, before it is recorded as done. */
+void rollback_sync_step(const struct rollback *rollback, enum coord_step_kind step);
+
 /* Cancels a backup in progress, and ends its step as failed. A restore continues. */
 void rollback_hurry(struct rollback *rollback);
 

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/base/durable.h"
 #include "node/base/wake.h"
 #include "node/runtime/journal_note.h"
 #include "node/runtime/hook_check.h"
@@ -106,38 +105,10 @@ const char *runtime_kept(const struct runtime *runtime)
 
 /* --- steps --- */
 
-/* One that is asked for again while the node runs has none. */
-static bool has_hook(const struct runtime *runtime, enum setting setting)
-{
-    return setting != SETTING_COUNT && !runtime->again &&
-           settings_given(runtime->config.settings, setting);
-}
-
-/* Syncs what other programs have written in a step that changes the version, before the step is recorded as done. A binary's
- * `pre-upgrade` changes the settings. The operator's commands and hooks can write anywhere, so the likely disks are synced whole. */
-static void sync_changed_files(struct runtime *runtime)
-{
-    const char *home = place_home(runtime->config.settings);
-    enum coord_step_kind step = runtime->job.step;
-    char config[PLACE_MAX];
-    struct fault fault;
-    if (!home || (step != STEP_REINIT && step != STEP_RESTORE))
-        return;
-    snprintf(config, sizeof config, "%s/config", home);
-    bool has_run_commands = runtime->driver->runs_commands ||
-                            has_hook(runtime, runtime_step_hooks[step].pre) ||
-                            has_hook(runtime, runtime_step_hooks[step].post);
-    bool good = has_run_commands
-                    ? durable_sync_disk(home, &fault) && durable_sync_disk("/usr/local/bin", &fault)
-                    : durable_sync_path(config, &fault);
-    if (!good)
-        runtime_note(runtime, "%s", fault.text);
-}
-
 static void step_end(struct runtime *runtime, bool ok, const char *text)
 {
-    if (ok)
-        sync_changed_files(runtime);
+    if (ok && runtime->rollback)
+        rollback_sync_step(runtime->rollback, runtime->job.step);
     runtime->phase = PHASE_ENDED;
     runtime->ended_ok = ok;
     if (text != runtime->ended_text)
@@ -150,6 +121,13 @@ static void on_post(void *owner, bool ok, const char *text)
     struct runtime *runtime = owner;
     assert(runtime->phase == PHASE_POST);
     step_end(runtime, ok, ok ? runtime->ended_text : text);
+}
+
+/* One that is asked for again while the node runs has none. */
+static bool has_hook(const struct runtime *runtime, enum setting setting)
+{
+    return setting != SETTING_COUNT && !runtime->again &&
+           settings_given(runtime->config.settings, setting);
 }
 
 static void on_also(void *owner, bool ok, const char *text)
