@@ -3,6 +3,7 @@
 #
 # Other projects have it as stagger::coord, built with theirs or installed; example/ does both.
 add_library(stagger_coord STATIC
+    alarm.c
     alone.c
     boundary.c
     change.c

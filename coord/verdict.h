@@ -9,7 +9,8 @@
  *     its app hash differs from the chain's               the chain has halted
  *     it is in sync and signs nothing for a minute        fewer than three blocks have come
  *     it signs far less than before                       that was one outage
- *     it makes no progress for `limit_ms`                 it is in sync with a chain that is idle or proven to have halted
+ *     it makes no progress for `limit_ms`                 it is in sync with a chain that is idle or proven to have halted, or it
+ *                                                         answers, was installed during a halt, and no one is seen ahead
  *     it misses a block and the budget is used up         it migrates, and there is no backup to return to
  *
  * Progress is a rising height. Until the node opens its RPC, work of its processes counts too, as it might be migrating its data.
@@ -75,6 +76,7 @@ struct verdict_sight {
     /* the validator */
     bool is_in_set, others_sign;
     bool has_backup;
+    bool awaits_chain; /* the version was installed during a halt, and no one is seen beyond it */
 };
 
 /* What one run of the node has shown. All zero when the node starts, and when the agent does. */

@@ -60,6 +60,7 @@ add_library(stagger_node STATIC
     agent/peers.c
     agent/refusal.c
     agent/request.c
+    agent/restart.c
     agent/role.c
     agent/rollcall.c
     agent/runtime.c
@@ -305,6 +306,7 @@ add_library(stagger_node STATIC
     guard/start.c
     guard/trial.c
     guard/trial_file.c
+    guard/witness.c
     home/binary_check.c
     home/config_edit.c
     home/cosmovisor.c
@@ -408,9 +410,12 @@ add_library(stagger_node STATIC
     state/self.c
     status/account.c
     status/advice.c
+    status/alarm.c
+    status/alarm_evidence.c
     status/blocker.c
     status/concern.c
     status/concern_agreed.c
+    status/concern_alarm.c
     status/concern_down.c
     status/concern_follower.c
     status/concern_group.c

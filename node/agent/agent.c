@@ -10,6 +10,7 @@
 #include "node/agent/internal.h"
 #include "node/state/permit.h"
 #include "node/agent/peers.h"
+#include "node/agent/restart.h"
 #include "node/agent/role.h"
 #include "node/base/file.h"
 #include "node/base/json_value.h"
@@ -19,6 +20,7 @@
 #include "node/rollcall/rollcall.h"
 #include "node/runtime/services.h"
 #include "node/settings/limits.h"
+#include "node/status/alarm.h"
 #include "node/status/concern.h"
 #include "node/notify/alerts.h"
 #include "node/notify/queue.h"
@@ -60,7 +62,8 @@ static bool is_reboot_queued(const struct coord_memory *m)
 static bool order_reboot(struct agent *agent, const char *target, struct fault *fault)
 {
     struct agent_request request = {.question = target ? ASK_REBOOT : ASK_CANCEL,
-                                    .expected_ms = EXPECTED_UNSAID};
+                                    .expected_ms = EXPECTED_UNSAID,
+                                    .needs_turn = true};
     if (!target && !is_reboot_queued(&agent->core.memory))
         return true;
     target = target ? target : "";
@@ -118,6 +121,8 @@ static void on_beat(void *owner)
     }
     agent_sync_beat(agent);
     guard_poll(agent);
+    if (agent->life.suspended) /* the guard judges nothing then, but the alarm needs the heights */
+        guard_poll_progress(agent);
     agent_role_poll(agent);
     restart_for_signing(agent);
     agent_chain_beat(agent);
@@ -125,11 +130,14 @@ static void on_beat(void *owner)
     agent_blind_poll(agent);
     agent_offer_permit_to_follower(agent);
     upgrade_poll(agent);
+    restart_resume(agent);
     agent_rollcall_poll(agent);
+    alarm_poll(agent);
     status_track_node_downtime(agent);
     if (agent->turn.started)
         agent_runtime_follow(agent);
     agent_page_poll(agent);
+    agent_control_changed(agent);
     agent_notifications_poll(agent);
     alerts_poll_if_due(agent->alerts, agent->turn.hasty);
     agent_host_beat(agent);

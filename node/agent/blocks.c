@@ -7,6 +7,7 @@
 #include "node/agent/peers.h"
 #include "node/guard/guard.h"
 #include "node/state/permit.h"
+#include "node/status/alarm.h"
 
 #define CLOCK_MAX_MS 300000 /* what our clock and the chain's may differ by */
 #define PROGRESS_BLOCKS 1000
@@ -121,7 +122,14 @@ void agent_offer_permit(struct agent *agent)
 static void on_block(void *owner, const struct feed *feed, struct height height)
 {
     struct agent *agent = owner;
+    const struct feed_own *own = feed_own(feed);
+    agent->follow.signatures_from = feed_find_signatures_from(feed);
+    if (height.n < agent->follow.signatures_from.n)
+        return;
     agent->callbacks.block(agent);
+    alarm_take_block(agent, feed_view(feed),
+                     agent->follow.ready && feed_is_level(feed) &&
+                         !(own->answers && own->catching_up));
     guard_count_block(agent, feed_view(feed), height);
     if (!agent->turn.started || agent->follow.blind || !feed_is_level(feed))
         return;

@@ -55,7 +55,8 @@ enum signing_choice { CHOICE_NONE, CHOICE_RESTORE, CHOICE_RESET };
 struct agent_request {
     enum agent_question question;
     bool watch, wait, force, until_boot;
-    bool restore, end_maintenance, no_budget;
+    bool restore, end_maintenance, no_budget, now;
+    bool needs_turn;     /* the agent has made it for itself */
     int64_t epoch;       /* 0: the present one */
     int64_t expected_ms; /* EXPECTED_UNSAID: the settings' */
     char reason[200];    /* of a pause */
@@ -90,6 +91,7 @@ struct agent_waiter {
     enum agent_goal goal;
     bool commanded;                  /* behind a command of its own, */
     enum coord_command own;          /* this one */
+    bool awaits_restart;             /* that was carried out without a turn (restart.h) */
     bool installed;                  /* a reinitialisation has succeeded since */
     char target[RUNTIME_TARGET_MAX]; /* the version that its `reboot` installs; "": none */
     bool is_replaced;                /* by a later `reboot`, before that was installed */

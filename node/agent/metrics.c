@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "node/agent/internal.h"
+#include "node/guard/witness.h"
 #include "node/agent/page.h"
 #include "node/base/disk.h"
 #include "node/base/json_value.h"
@@ -139,12 +140,16 @@ static void write_turn_metrics(struct metrics *metrics, const struct agent *agen
 }
 
 /* Writes whether the node's RPC answers and, if the node is on this chain, its height. */
-static void write_node_metrics(struct metrics *metrics, const struct feed_own *own)
+static void write_node_metrics(struct metrics *metrics, const struct agent *agent)
 {
+    const struct feed_own *own = feed_own(agent->feed);
+    int64_t peers = witness_count_peers(agent);
     metrics_write_gauge(metrics, "stagger_node_up", "1: this node's RPC answers.", own->answers);
     if (own->ours)
         metrics_write_gauge(metrics, "stagger_node_height",
                             "The latest block that this node shows.", (int64_t)own->latest.n);
+    if (peers >= 0)
+        metrics_write_gauge(metrics, "stagger_node_peers", "Peers of this node.", peers);
 }
 
 /* --- the upgrade --- */
@@ -261,7 +266,7 @@ void agent_on_metrics(void *owner, struct web_exchange *exchange)
     if (agent->turn.started)
         write_turn_metrics(metrics, agent);
     if (agent->feed)
-        write_node_metrics(metrics, feed_own(agent->feed));
+        write_node_metrics(metrics, agent);
     write_upgrade_metrics(metrics, agent);
     agent_rollcall_write_metrics(agent, metrics);
     write_process_metrics(metrics);

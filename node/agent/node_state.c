@@ -31,13 +31,16 @@ static bool is_mute_for_wrong_key(const struct agent *agent, const struct coord_
 
 /* Returns whether a requested restart costs no signature because the node is stuck, keeps exiting,
  * or has a wrong key or a stale signing state. Blocks do not show all that if the node is their only
- * source. */
+ * source. The last alarm covers any other cause, but it also rings in a halt that is not proven, so
+ * it counts only if the operator has asked since the node last worked. */
 static bool is_restart_harmless(const struct agent *agent, const struct coord_node *node)
 {
     bool is_stuck = guard_is_left_behind(agent) && guard_is_node_stalled(agent);
     bool crashes = guard_is_crashing(agent) && !node->reachable;
+    bool is_overdue =
+        agent->alarm.answer == ALARM_RINGS && agent->turn.asked_ms > agent->alarm.evidence.made_ms;
     return agent->core.memory.errand == ERRAND_REBOOT && agent->node.holder == HELD_BY_TURN &&
-           (is_stuck || crashes || is_mute_for_wrong_key(agent, node) ||
+           (is_stuck || is_overdue || crashes || is_mute_for_wrong_key(agent, node) ||
             agent->guard.signing.needs_restart);
 }
 

@@ -4,6 +4,7 @@
 
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
+#include "node/agent/restart.h"
 #include "node/group/group.h"
 #include "node/base/identity.h"
 #include "node/base/json_value.h"
@@ -141,6 +142,8 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
 static void answer(struct agent *agent, struct control_client *client,
                    const struct agent_request *request, json_t *object)
 {
+    bool restarts = request->question == ASK_REBOOT && !*request->target &&
+                    agent->node.restart.stage != RESTART_NONE;
     if (!request->wait || !in_bool(object, "ok")) {
         control_answer(client, object);
         return;
@@ -150,6 +153,7 @@ static void answer(struct agent *agent, struct control_client *client,
     agent_wait(agent, (struct agent_waiter){.client = client,
                                             .goal = request->goal,
                                             .commanded = true,
+                                            .awaits_restart = restarts,
                                             .own = agent_request_command(request)});
 }
 
@@ -275,12 +279,25 @@ static json_t *check_reboot(struct agent *agent, struct control_client *client,
 
 /* --- all of them --- */
 
+static json_t *restart_at_once(struct agent *agent, const struct agent_request *request)
+{
+    uint64_t before = agent->log.line_count;
+    json_t *object = restart_begin(agent, request);
+    const struct validator_status stand = status_compute(agent);
+    json_object_update_new(object, status_build_json(agent, &stand));
+    json_set(object, "state", json_string(coord_state_name(agent->core.memory.state)));
+    json_set(object, "said", agent_said_since(agent, before, LEVEL_DEBUG, 0, UINT64_MAX));
+    return object;
+}
+
 json_t *agent_order(struct agent *agent, struct control_client *client,
                     const struct agent_request *request)
 {
     json_t *object = agent_refusal(agent, request);
     if (object)
         return object;
+    if (restart_takes_request(agent, request))
+        return restart_at_once(agent, request);
     if (agent_cancels_version(agent, request)) {
         const struct agent_request back = agent_make_return(agent, request);
         return agent_order(agent, client, &back);

@@ -285,10 +285,13 @@ static void record_own_signatures(struct agent *agent)
     uint32_t self = view_find(view, agent->self.validator);
     struct height head = view_head(view), h = head;
     char *signs = agent->page->signs;
+    if (head.n != agent->page->signs_to + 1)
+        *signs = '\0'; /* the blocks are read again, or some were skipped */
+    agent->page->signs_to = head.n;
     size_t length = strlen(signs);
     if (length == 0)
-        while (h.n > 2 && head.n - h.n + 3 < VIEW_BLOCKS_KEPT &&
-               view_pulse(view, height_before(h, 1)))
+        while (h.n > 2 && h.n > agent->follow.signatures_from.n &&
+               head.n - h.n + 3 < VIEW_BLOCKS_KEPT && view_pulse(view, height_before(h, 1)))
             h.n--;
     for (; h.n <= head.n; h.n++) {
         if (length == PAGE_SIGNS)

@@ -15,6 +15,7 @@ struct agent_page {
     int64_t kept_ms;            /* zclock_mono() of the day's latest write */
     json_t *network;            /* the latest summary of the network */
     char signs[PAGE_SIGNS + 1]; /* "1" signed, "0" missed, "." not in the set; the latest last */
+    uint64_t signs_to;          /* the height of its last entry */
     char version[64];           /* as the node reports it; "": it does not */
     int64_t version_due_ms;     /* zclock_mono() at which the node is asked for it again */
 };

@@ -4,6 +4,7 @@
 
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
+#include "node/agent/restart.h"
 #include "node/base/identity.h"
 #include "node/base/json_value.h"
 #include "node/group/group.h"
@@ -75,8 +76,8 @@ static json_t *refuse_if_never_permitted(const struct agent *agent,
     bool begins = (request->question == ASK_REBOOT || request->question == ASK_PAUSE) &&
                   !request->force && settings_watches_only(agent->settings) &&
                   !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
-    bool signs = !agent->core.node.halted && !agent->node.halted && agent_is_ready(agent) &&
-                 view_live(agent_view(agent), agent->core.self);
+    bool signs = !agent->core.node.halted && !agent->node.halted && !agent->alarm.is_silent &&
+                 agent_is_ready(agent) && view_live(agent_view(agent), agent->core.self);
     struct agent_reason why = {.code = NULL};
     if (begins && signs && agent_in_set(agent))
         why = permit_decide(agent, agent_expected_ms(agent, request)).why;
@@ -190,7 +191,8 @@ static json_t *refuse_if_node_cannot_restart(const struct agent *agent,
     if (agent_is_in_maintenance(agent) && !request->end_maintenance)
         return json_refusal(COMMAND_REFUSED, coord_reason_code(REASON_BUSY),
                             "the node is stopped for maintenance, and a restart would end that: "
-                            "`stagger unpause` ends it, or pass --end-maintenance");
+                            "`stagger unpause` ends it%s",
+                            request->now ? "" : ", or pass --end-maintenance");
     if (!agent->runtime || !runtime_traits(agent->runtime)->starts)
         return json_refusal(
             COMMAND_REFUSED, "no-runtime",
@@ -199,11 +201,28 @@ static json_t *refuse_if_node_cannot_restart(const struct agent *agent,
     return NULL;
 }
 
-/* Returns the JSON refusal of a request, or NULL if it can go to the core, which might still refuse
+/* Returns a JSON refusal if a plain restart would interrupt what might be a migration. */
+static json_t *refuse_if_migrating(const struct agent *agent, const struct agent_request *request)
+{
+    bool only_restarts = request->question == ASK_REBOOT && !*request->target && !request->restore;
+    if (!only_restarts || request->now || !agent->alarm.is_migrating)
+        return NULL;
+    return json_refusal(COMMAND_REFUSED, "migrating",
+                        "the new version is busy and has not opened its RPC, so it might be "
+                        "migrating the data: wait, or interrupt it with `stagger reboot --now`");
+}
+
+/* Returns the JSON refusal of a request, or NULL if it can go to the core or to restart.c, which might still refuse
  * it. */
 json_t *agent_refusal(const struct agent *agent, const struct agent_request *request)
 {
-    json_t *refusal = find_general_refusal(agent, request);
+    json_t *refusal = refuse_if_migrating(agent, request);
+    if (!refusal && restart_takes_request(agent, request)) {
+        refusal = refuse_if_node_cannot_restart(agent, request);
+        return refusal ? refusal : restart_find_refusal(agent, request);
+    }
+    if (!refusal)
+        refusal = find_general_refusal(agent, request);
     if (!refusal)
         refusal = refuse_for_group(agent, request);
     if (refusal || request->question != ASK_REBOOT)
@@ -233,7 +252,8 @@ bool agent_accepts(const struct agent *agent, const struct shell_line *command)
     else if (to_core != COMMAND_COUNT)
         refusal = agent_refusal(agent, &request);
     json_decref(refusal);
-    if (refusal || to_core == COMMAND_COUNT || agent_needs_no_chain(agent, &request))
+    if (refusal || to_core == COMMAND_COUNT || agent_needs_no_chain(agent, &request) ||
+        restart_takes_request(agent, &request))
         return refusal == NULL;
     return agent_rehearse(agent, to_core) == REASON_NONE;
 }

@@ -94,6 +94,7 @@ enum {
     RESTORE,
     END_MAINTENANCE,
     NO_BUDGET,
+    NOW,
     CHOICE,
     NAME,
     HEIGHT,
@@ -119,6 +120,7 @@ static const struct key keys[KEY_COUNT] = {
     [RESTORE] = {"restore", take_bool, AT(restore)},
     [END_MAINTENANCE] = {"end_maintenance", take_bool, AT(end_maintenance)},
     [NO_BUDGET] = {"no_budget", take_bool, AT(no_budget)},
+    [NOW] = {"now", take_bool, AT(now)},
     [CHOICE] = {"choice", take_word, AT(choice), choices},
     [NAME] = {"name", take_target, TEXT_AT(target)},
     [HEIGHT] = {"height", take_whole, PLACE(height), 1, INT64_MAX},
@@ -146,7 +148,8 @@ static const struct {
     [ASK_UNHOLD] = {"unhold", 0, COMMAND_UNHOLD, GOAL_DONE},
     [ASK_UNFREEZE] = {"unfreeze", 0, COMMAND_UNFREEZE, GOAL_DONE},
     [ASK_REBOOT] = {"reboot",
-                    KEY(TO) | KEY(EXPECTED) | KEY(WAIT) | KEY(END_MAINTENANCE) | KEY(NO_BUDGET),
+                    KEY(TO) | KEY(EXPECTED) | KEY(WAIT) | KEY(END_MAINTENANCE) | KEY(NO_BUDGET) |
+                        KEY(NOW),
                     COMMAND_REBOOT, GOAL_DONE},
     [ASK_CANCEL] = {"cancel", KEY(RESTORE), COMMAND_CANCEL, GOAL_DONE},
     [ASK_FORGET] = {"forget", 0, COMMAND_COUNT, GOAL_DONE},
@@ -205,6 +208,8 @@ bool agent_request_read(const json_t *object, struct agent_request *request, str
         return fault_set(fault, "name, height: one is missing; an upgrade needs both");
     if (request->question == ASK_SIGNING_STATE && !request->choice)
         return fault_set(fault, "choice: it is missing; expected restore or reset");
+    if (request->now && (*request->target || request->end_maintenance))
+        return fault_set(fault, "now: it installs nothing, and ends no maintenance");
     if (request->question == ASK_PAUSE && !request->reason[0])
         return fault_set(fault, "reason: it is missing; say why you take the node down");
     return true;

@@ -6,6 +6,7 @@
 #include "node/agent/internal.h"
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
+#include "node/guard/witness.h"
 #include "node/upgrade/upgrade.h"
 
 #define LATE_BLOCKS 2 /* after so long without a block, the nodes are asked for their votes */
@@ -70,6 +71,8 @@ void agent_rollcall_poll(struct agent *agent)
     memcpy(hints.chain_id, agent->self.chain_id, sizeof hints.chain_id);
     memcpy(hints.self, agent->self.validator, sizeof hints.self);
     rollcall_run(agent->rollcall, &hints);
+    if (rollcall_get(agent->rollcall))
+        guard_ask_for_heights(agent);
 }
 
 /* Writes one sample for each missing validator, heaviest first. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/agent/internal.h"
+#include "node/agent/restart.h"
 #include "node/group/group.h"
 #include "node/runtime/services.h"
 #include "node/upgrade/agreed.h"
@@ -40,10 +41,16 @@ static void end_skipped_rollback(struct agent *agent)
         guard_drop_trial(agent);
 }
 
+/* Returns whether the step in progress belongs to a restart without a turn, or makes way for one. */
+static bool is_restarting(const struct agent *agent)
+{
+    return agent->node.restart.stage != RESTART_NONE;
+}
+
 static void ended(struct agent *agent, enum coord_step_kind step, bool ok, const char *text)
 {
     enum coord_step_kind carried = agent->node.carried_step;
-    bool withdrawn = step == STEP_STOP && group_end_stop(agent);
+    bool withdrawn = step == STEP_STOP && !is_restarting(agent) && group_end_stop(agent);
     agent->node.step = agent->node.carried_step = STEP_NONE;
     agent->node.percent = -1;
     agent->node.facts.is_switch = false;
@@ -52,6 +59,8 @@ static void ended(struct agent *agent, enum coord_step_kind step, bool ok, const
     agent->guard.signing.was_stopped |= ok && step == STEP_STOP;
     guard_poll_signing_state(agent, true);
     agent_say(agent, ok ? LEVEL_INFO : LEVEL_UNUSUAL, "%s", text);
+    if (restart_take_step_end(agent, ok, text))
+        return;
     bool late = !ok && is_for_disk(agent, text);
     if (!ok && !late && !withdrawn)
         text_fit(agent->node.failure, sizeof agent->node.failure, "%s", text);
@@ -177,6 +186,8 @@ static bool on_keep(void *owner, const char *kept)
 static int64_t on_stop(void *owner)
 {
     struct agent *agent = owner;
+    if (is_restarting(agent))
+        return 0;
     int64_t again_ms = group_check_stop(agent);
     agent->node.lapsed_ms = 0;
     if (again_ms != 0)
@@ -327,7 +338,8 @@ static void spare_plan(struct agent *agent)
 
 void agent_runtime_step(struct agent *agent, enum coord_step_kind step)
 {
-    bool ours = agent->node.holder != HELD_BY_UPGRADE;
+    bool ours =
+        agent->node.holder != HELD_BY_UPGRADE && agent->node.restart.stage != RESTART_STOPPING;
     if (agent->node.step == step && ours)
         return; /* under way: the core was started anew meanwhile, and will hear of its end */
     if (agent->node.step != STEP_NONE || !ours) {

@@ -35,6 +35,7 @@
 #include "node/upgrade/upgrade.h"
 #include "node/upgrade/versions.h"
 #include "node/base/rights.h"
+#include "node/home/node_user.h"
 #include "node/home/owner.h"
 
 #define CHAIN_ID_GUESS "unknown" /* where the node is to say */
@@ -342,8 +343,9 @@ static void check_backups(struct check *check)
 static void check_arguments(struct check *check, const char *binary, const char *home)
 {
     const struct rights_owner present = rights_find_present();
-    const struct rights_owner owner =
-        home_has_root_node(home) ? rights_find_controller(binary) : home_find_owner(home);
+    const struct rights_owner owner = home_runs_node_as_root(check->settings)
+                                          ? rights_find_controller(binary)
+                                          : home_find_owner(home);
     RIGHTS_OF(present.uid == 0 ? owner : present);
     if (!binary_check_start_args(binary, home, text_of(check, SETTING_PROCESS_ARGS), &check->fault))
         refuse(check, SETTING_PROCESS_ARGS, "%s", check->fault.text);
@@ -473,7 +475,7 @@ static void note_ways_to_root(const struct check *check)
     char line[FAULT_MAX];
     const char *home = place_home(check->settings);
     const struct rights_owner owner = home_find_owner(home);
-    if (owner.uid != 0 && home_has_root_node(home)) {
+    if (owner.uid != 0 && home_runs_node_as_root(check->settings)) {
         snprintf(
             line, sizeof line,
             "the node runs as root in %.200s, so its owner %s can become root: run the node as that user, or give root the home",

@@ -9,6 +9,8 @@
 #include "node/group/group.h"
 #include "node/rollcall/rollcall.h"
 #include "node/runtime/services.h"
+#include "node/guard/witness.h"
+#include "node/status/alarm.h"
 #include "node/status/concern.h"
 #include "node/chain/proposals.h"
 #include "node/upgrade/upgrade.h"
@@ -196,12 +198,14 @@ static json_t *node_json(const struct agent *agent)
     const struct feed_own *own = agent_get_own_node(agent);
     struct advice advice;
     bool down = status_explain_node_down(agent, true, &advice);
+    int64_t peers = witness_count_peers(agent);
     if (!agent->feed && !down)
         return NULL;
-    return json_pack("{s:b, s:o?, s:b, s:b, s:o, s:o?}", "answers", own->answers, "head",
+    return json_pack("{s:b, s:o?, s:b, s:b, s:o, s:o?, s:o?}", "answers", own->answers, "head",
                      number_if(own->ours, own->latest.n), "catching_up",
                      own->ours && own->catching_up, "conflict", own->ours && own->conflict, "text",
-                     json_some(own->why), "down", down ? json_text(advice.text) : NULL);
+                     json_some(own->why), "down", down ? json_text(advice.text) : NULL, "peers",
+                     number_if(peers >= 0, (uint64_t)peers));
 }
 
 /* What the version on trial still has to show. */
@@ -363,6 +367,7 @@ json_t *agent_status(const struct agent *agent)
                                      runtime_json(agent, stand.target), "node", node_json(agent),
                                      "gossip", gossip_json(agent), "journal", journal_json(agent)));
     json_t *report = rollcall_get(agent->rollcall);
+    json_set(object, "evidence", alarm_build_json(agent));
     json_set(object, "trial", trial_json(agent));
     json_set(object, "proposals", proposals_list_json(agent_facts(agent)));
     json_set(object, "group", group_build_json(agent));

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "node/agent/desk.h"
+#include "node/agent/restart.h"
 #include "node/base/json_value.h"
 #include "node/rollcall/rollcall.h"
 #include "node/status/follower.h"
@@ -25,7 +26,7 @@ static bool is_idle(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     return (m->state == COORD_IDLE || m->state == COORD_DONE) && m->errand == ERRAND_NONE &&
-           m->later_ms == 0 && m->step == STEP_NONE;
+           m->later_ms == 0 && m->step == STEP_NONE && agent->node.restart.stage == RESTART_NONE;
 }
 
 /* Out of the set, and nothing that the agent could do about it. */
@@ -119,6 +120,8 @@ static json_t *judge_done(const struct agent *agent, const struct agent_waiter *
 
 static json_t *judge(const struct agent *agent, const struct agent_waiter *waiter)
 {
+    if (waiter->awaits_restart)
+        return restart_judge_outcome(agent);
     if (waiter->goal == GOAL_BACK && agent->follow.blind && !agent_is_follower(agent) &&
         agent->core.memory.state == COORD_SETTLING)
         return reached("back", "in the set again, as the chain reports; blocks cannot be read");

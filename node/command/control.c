@@ -148,8 +148,10 @@ static bool is_question(const json_t *request)
 }
 
 /* Returns whether the agent takes no commands only because it is still reading blocks. */
-static bool is_only_reading(const json_t *status)
+static bool is_only_reading(const struct control_talk *talk, const json_t *status)
 {
+    if (talk->only_restarts && in_bool(json_object_get(status, "evidence"), "silent"))
+        return false;
     return !*in_text(status, "state") && strcmp(in_text(status, "stage"), "reading") == 0 &&
            strncmp(in_text(status, "waiting_for"), READING, strlen(READING)) == 0;
 }
@@ -166,7 +168,7 @@ static enum control_heard await_reading(const struct control_talk *talk, json_t 
     struct sigaction before;
     (void)sigaction(SIGINT, &(struct sigaction){.sa_handler = SIG_DFL}, &before);
     stderr_say(talk->command, "note: waiting, since the agent is still reading blocks");
-    while (is_only_reading(*status) && zclock_mono() < until_ms &&
+    while (is_only_reading(talk, *status) && zclock_mono() < until_ms &&
            zclock_mono() - moved_ms < READING_STEP_MS) {
         json_t *earlier = *status;
         zclock_sleep(READING_AGAIN_MS);
@@ -186,7 +188,7 @@ static enum command_status meet(const struct control_talk *talk, const char *pat
     json_t *status;
     struct fault fault;
     enum control_heard heard = control_status(talk->settings, talk->command, &status, &fault);
-    if (heard == CONTROL_HEARD && talk->awaits_reading && is_only_reading(status))
+    if (heard == CONTROL_HEARD && talk->awaits_reading && is_only_reading(talk, status))
         heard = await_reading(talk, &status, &fault);
     if (heard != CONTROL_HEARD) {
         bool hangs = heard == CONTROL_TIMEOUT && !is_question(request);

@@ -20,6 +20,7 @@ struct control_talk {
     int64_t timeout_ms;  /* 0: as long as it takes */
     bool names;          /* say which validator has answered */
     bool awaits_reading; /* wait a while for an agent that is only reading blocks */
+    bool only_restarts;  /* which need not wait for that if the node is silent */
     void *owner;
     void (*more)(void *owner, const json_t *object); /* news, unless json */
     void (*answer)(void *owner, const json_t *object);

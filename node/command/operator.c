@@ -21,7 +21,7 @@ struct wishes {
     const char *reason, *to, *what;
     int64_t expected_ms, timeout_ms; /* 0: not given */
     bool wait, force, until_boot, cancel, json;
-    bool restore, end_maintenance, no_budget;
+    bool restore, end_maintenance, no_budget, now;
     const char *choice;
 };
 
@@ -69,6 +69,9 @@ static const struct command_option options[] = {
     {"no-budget", NULL,
      "keep the new version however many blocks it misses, for a migration that is known to be long; the chain might jail the validator",
      offsetof(struct wishes, no_budget), .only = REBOOT},
+    {"now", NULL,
+     "restart the present version at once, without a turn and whatever its group says, even during a migration; the validator misses blocks",
+     offsetof(struct wishes, now), .only = REBOOT},
     {"restore", NULL,
      "bring back the previous version and its data, even if the one on trial signs",
      offsetof(struct wishes, restore), .only = CANCEL},
@@ -173,13 +176,14 @@ static json_t *request_of(const char *command, const struct wishes *wishes)
 {
     if (wishes->choice)
         return json_pack("{s:s, s:s}", "command", "signing-state", "choice", wishes->choice);
-    return json_pack(
-        "{s:s, s:s*, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "command",
-        wishes->cancel ? "cancel" : command, "reason", wishes->reason, "to", wishes->to, "for",
-        wishes->what, "expected_ms", wishes->expected_ms ? json_integer(wishes->expected_ms) : NULL,
-        "wait", json_if(wishes->wait), "force", json_if(wishes->force), "until_boot",
-        json_if(wishes->until_boot), "restore", json_if(wishes->restore), "end_maintenance",
-        json_if(wishes->end_maintenance), "no_budget", json_if(wishes->no_budget));
+    return json_pack("{s:s, s:s*, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
+                     "command", wishes->cancel ? "cancel" : command, "reason", wishes->reason, "to",
+                     wishes->to, "for", wishes->what, "expected_ms",
+                     wishes->expected_ms ? json_integer(wishes->expected_ms) : NULL, "wait",
+                     json_if(wishes->wait), "force", json_if(wishes->force), "until_boot",
+                     json_if(wishes->until_boot), "restore", json_if(wishes->restore),
+                     "end_maintenance", json_if(wishes->end_maintenance), "no_budget",
+                     json_if(wishes->no_budget), "now", json_if(wishes->now));
 }
 
 static const char *missing(uint32_t command, const struct wishes *wishes)
@@ -187,8 +191,10 @@ static const char *missing(uint32_t command, const struct wishes *wishes)
     if (command == PAUSE && !wishes->reason)
         return "--reason is missing; say in a few words why you take the node down";
     if (wishes->cancel && (wishes->to || wishes->wait || wishes->expected_ms ||
-                           wishes->end_maintenance || wishes->no_budget))
+                           wishes->end_maintenance || wishes->no_budget || wishes->now))
         return "--cancel takes no other option: it cancels the restart that was requested before";
+    if (wishes->now && (wishes->to || wishes->end_maintenance))
+        return "--now only restarts the present version: it takes neither --to nor --end-maintenance";
     if (wishes->timeout_ms && !wishes->wait && command != WAIT)
         return "--timeout needs --wait";
     return NULL;
@@ -221,7 +227,8 @@ static int say(struct command_call *call)
         .json = wishes->json,
         .timeout_ms = wishes->timeout_ms,
         .names = !wishes->json,
-        .awaits_reading = (command->bit & (PAUSE | REBOOT)) != 0,
+        .awaits_reading = (command->bit & (PAUSE | REBOOT)) != 0 && !wishes->now,
+        .only_restarts = command->bit == REBOOT && !wishes->to && !wishes->cancel,
         .owner = &teller,
         .more = tell_more,
         .answer = tell_answer,
@@ -282,7 +289,7 @@ const struct command command_reboot = {
     "Restarts the node (not the host) when this validator's turn comes: the agent stops the "
     "node,\ninstalls what --to names, starts the node, and returns the validator to the set. It "
     "first checks\nthat the target exists. Until the turn starts, `stagger cancel` cancels the "
-    "request. A node that\nis not a validator only waits for its group, if it has one. Exit status 2: refused.",
+    "request. A node that\nis not a validator only waits for its group, if it has one. A node that should sign and does\nnot is restarted at once, and so is one on a halted chain. Exit status 2: refused.",
     say, &input, .bit = REBOOT};
 
 const struct command command_cancel = {

@@ -336,6 +336,8 @@ static void print_runtime(FILE *out, const json_t *r, const json_t *node)
                            *in_text(r, "text") ? ": " : "", in_text(r, "text"),
                            in_number(r, "attempts") + 1);
     print_field_if_set(out, "rpc", node, "text");
+    if (json_is_integer(json_object_get(node, "peers")))
+        print_labeled_line(out, "peers", "%" PRId64, in_number(node, "peers"));
 }
 
 /* Prints what a newly installed version still has to do before it is final. Prints nothing if

@@ -231,6 +231,11 @@ static void print_halt(FILE *out, const json_t *status)
     rollcall_print(out, "  ", report, LISTED);
     if (json_array_size(json_object_get(status, "nodes")) > 1 && rollcall_is_counted(report))
         print_labeled_line(out, "seen by", "%s", in_text(report, "node"));
+    if (*in_text(status, "votes_error"))
+        print_labeled_line(
+            out, "votes",
+            "for the next block cannot be read, so it is not known whether the chain has halted: %s",
+            in_text(status, "votes_error"));
     if (*in_text(status, "query_error"))
         print_labeled_line(out, "queries", "get no answer, so plan and names can be missing: %s",
                            in_text(status, "query_error"));

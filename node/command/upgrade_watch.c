@@ -32,6 +32,9 @@ static json_t *compose_status(const struct observer *observer)
         upgrade_query_add_halt(&observer->query, in_number(report, "last_block"), status);
     if (in_bool(status, "ok"))
         json_set(status, ROLLCALL_KEY, report ? json_incref(report) : json_null());
+    const char *unreadable = rollcall_explain_unreadable(observer->query.rollcall);
+    if (in_bool(status, "ok") && *unreadable)
+        json_set(status, "votes_error", json_text(unreadable));
     return status;
 }
 

@@ -245,6 +245,11 @@ struct height feed_first(const struct feed *feed, bool *is_chain_first)
     return feed->config.kept ? view_first(feed->view) : feed->first;
 }
 
+struct height feed_find_signatures_from(const struct feed *feed)
+{
+    return feed->config.kept ? HEIGHT_NONE : feed->full_from;
+}
+
 struct boundaries *feed_boundaries(const struct feed *feed)
 {
     return feed->boundaries;

@@ -268,6 +268,9 @@ bool feed_hash_at(const struct feed *feed, struct height height, uint8_t hash[HA
 /* The range, known when the first draw is told: the first block read, and whether the chain begins there. */
 struct height feed_first(const struct feed *feed, bool *is_chain_first);
 
+/* Returns the first block whose signatures are known. Earlier ones were read as headers alone. */
+struct height feed_find_signatures_from(const struct feed *feed);
+
 /* The open draw by these blocks (coord/boundary.h); NULL: the chain has the other one. */
 struct boundaries *feed_boundaries(const struct feed *feed);
 

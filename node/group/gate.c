@@ -25,10 +25,13 @@ static bool has_halted_for_upgrade(const struct agent *agent)
 }
 
 /* Returns whether the validator is in the set of a chain that moves and signs nothing, or cannot
- * sign until its node has read the signing state again. */
+ * sign until its node has read the signing state again. If its own blocks do not show that, the last
+ * alarm does, for a request that the operator has made since its last signature. */
 static bool is_validator_mute(const struct agent *agent)
 {
-    if (agent->guard.signing.needs_restart)
+    const struct agent_alarm *alarm = &agent->alarm;
+    bool is_asked = agent->group->wanted.ms == 0 || agent->turn.asked_ms > alarm->evidence.made_ms;
+    if (agent->guard.signing.needs_restart || (alarm->answer == ALARM_RINGS && is_asked))
         return true;
     return agent_is_ready(agent) && agent_in_set(agent) &&
            guard_judge_chain(agent) == VERDICT_CHAIN_MOVES &&

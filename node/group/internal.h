@@ -9,7 +9,7 @@
 
 #define GROUP_WHY_MAX 160
 
-enum probe_kind { PROBE_STATUS, PROBE_PEERS, PROBE_KIND_COUNT };
+enum probe_kind { PROBE_STATUS, PROBE_PEERS, PROBE_PEER_HEIGHTS, PROBE_KIND_COUNT };
 
 /* One kind of request to one member, of which at most one is in flight. */
 struct group_probe {

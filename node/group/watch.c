@@ -6,11 +6,13 @@
 #include "node/base/json_value.h"
 #include "node/group/internal.h"
 #include "node/guard/guard.h"
+#include "node/guard/witness.h"
 #include "node/rpc/rpc.h"
 #include "proto/base/shown.h"
 
 #define TICK_MS 1000
 #define PEERS_MS 10000 /* between two lists of peers, outside of the node's window */
+#define PEER_HEIGHTS_MS 5000
 #define REPLY_MAX ((size_t)4 << 20)
 #define REQUEST_ID 1
 #define DATE_MAX_S (INT64_C(1) << 40)
@@ -18,6 +20,8 @@
 static const char *const requests[PROBE_KIND_COUNT] = {
     [PROBE_STATUS] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"status\",\"params\":{}}",
     [PROBE_PEERS] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"net_info\",\"params\":{}}",
+    [PROBE_PEER_HEIGHTS] =
+        "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"dump_consensus_state\",\"params\":{}}",
 };
 
 /* --- who is who --- */
@@ -71,6 +75,7 @@ static void store_status(struct agent_group *group, uint32_t index,
                                (member->is_validator && has_same_key) ||
                                shows_validator(group->agent, status);
     *known = *status;
+    witness_note_own_node(group->agent, status->node_id);
     identify_members(group);
 }
 
@@ -157,8 +162,10 @@ static void on_answered(void *owner, void *subject, const struct rpc_http_answer
     probe->is_in_flight = false;
     if (probe->kind == PROBE_STATUS)
         take_status(group, probe, answer, result, &fault);
-    else
+    else if (probe->kind == PROBE_PEERS)
         take_peers(group, probe, result);
+    else if (result)
+        witness_take_member_peers(group->agent, result);
     json_decref(reply);
     group->looked(group->agent);
 }
@@ -209,6 +216,26 @@ void group_look_now(struct agent_group *group)
     }
 }
 
+/* Passes the height of the highest other member to the guard, and asks the members for their peers'
+ * heights while the guard has to tell a stuck node from a halted chain. */
+static void witness_chain(struct agent_group *group)
+{
+    uint64_t best = 0;
+    for (uint32_t i = 0; i < group->rule.terms.count; i++) {
+        const struct group_look *look = &group->rule.members[i].look;
+        struct instant asked = group->facts[i].probes[PROBE_PEER_HEIGHTS].asked;
+        if (i == group->rule.self || look->claim < GROUP_BEHIND)
+            continue;
+        if (look->height.n > best)
+            best = look->height.n;
+        if (guard_wants_peer_heights(group->agent) &&
+            instant_since(group_now(), asked) >= PEER_HEIGHTS_MS)
+            send_probe(group, i, PROBE_PEER_HEIGHTS);
+    }
+    if (best > 0)
+        witness_record_height(&group->agent->witnesses.members, best);
+}
+
 /* Says once if the others would take this validator for a sentry while it has no voting power. */
 static void warn_of_unlisted_role(struct agent_group *group)
 {
@@ -227,7 +254,9 @@ static void on_tick(void *owner)
 {
     struct agent_group *group = owner;
     wake_set(group->tick, TICK_MS);
-    group_see_chain(&group->rule, height_at(guard_chain_height(group->agent)), group_now());
+    group_see_chain(&group->rule, height_at(guard_chain_height_without_group(group->agent)),
+                    group_now());
+    witness_chain(group);
     warn_of_unlisted_role(group);
     group_look_now(group);
     group->looked(group->agent);

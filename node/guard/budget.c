@@ -1,6 +1,7 @@
 /* Counts the blocks that a change costs the validator, against its budget (coord/verdict.h). */
 #include "node/feed/turns.h"
 #include "node/guard/guard.h"
+#include "node/guard/witness.h"
 
 #define SILENT_MS 20000 /* for so long a validator that works can miss every block */
 
@@ -32,7 +33,9 @@ static struct signatures count_signatures(const struct agent *agent)
     uint32_t run = 0;
     const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
     struct height at = view ? view_head(view) : HEIGHT_NONE;
-    for (uint32_t i = 0; view && i + 2 < VIEW_BLOCKS_KEPT && view_pulse(view, at); i++, at.n--) {
+    for (uint32_t i = 0; view && i + 2 < VIEW_BLOCKS_KEPT && view_pulse(view, at) &&
+                         at.n >= agent->follow.signatures_from.n;
+         i++, at.n--) {
         char sign = turns_sign(view, agent->core.self, at);
         bool is_latest_run = count.signs == 0 && sign != '1';
         count.latest_misses += is_latest_run && sign == '0';
@@ -236,7 +239,8 @@ void guard_poll_budget(struct agent *agent)
         resume_budget_after_maintenance(agent);
     }
     reset_budget_if_jailed(agent);
-    if (guard_judge_chain(agent) == VERDICT_CHAIN_HALTED || guard_is_at_upgrade(agent))
+    if (guard_judge_chain(agent) == VERDICT_CHAIN_HALTED || guard_is_at_upgrade(agent) ||
+        guard_trial_awaits_chain(agent))
         record->counted_at = agent_now();
     trial->unseen = rests ? 0 : guard_count_unseen_blocks(agent, record->counted_at);
 }

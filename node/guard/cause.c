@@ -23,6 +23,7 @@ static void record_cause(struct agent *agent, const struct failure_line *found)
         return;
     cause->line = *found;
     cause->height = agent->guard.progress.height;
+    agent->witnesses.failed_ms = zclock_mono();
     (void)!json_save(agent_dir(agent), NAME,
                      json_pack("{s:i, s:i, s:o, s:o}", "version", 1, "kind", found->kind, "text",
                                json_text(found->text), "height", json_number(cause->height)),
@@ -79,6 +80,7 @@ void guard_load_failure_cause(struct agent *agent)
         cause->line.kind = (enum failure_kind)kind;
         text_fit(cause->line.text, sizeof cause->line.text, "%s", in_text(kept, "text"));
         cause->height = (uint64_t)in_number(kept, "height");
+        agent->witnesses.failed_ms = INT64_MAX; /* it might be the same run */
     }
     json_decref(kept);
 }

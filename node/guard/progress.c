@@ -3,18 +3,17 @@
  *
  * The peers' word is unsigned, and on a halted chain all of them seem one block ahead. So only
  * the height that a majority has reached counts, and the chain moves only if that keeps rising,
- * at least AHEAD_BLOCKS above the node's own. */
-#include <stdlib.h>
+ * at least AHEAD_BLOCKS above the node's own. witness.h says who can prove a halt. */
 #include <string.h>
 
 #include "node/base/node_options.h"
 #include "node/guard/guard.h"
+#include "node/guard/witness.h"
 #include "node/home/places.h"
 #include "proto/base/input.h"
 
 #define AHEAD_BLOCKS 3
 #define FAR_BLOCKS 10
-#define PEERS_MAX 512
 #define LATE_BLOCKS 3 /* after so long without a block, the others are asked */
 #define LATE_MS 2000
 #define STILL_BLOCKS 5 /* after so long without a block, it is not just a slow round */
@@ -22,8 +21,7 @@
 #define ASK_ON_TRIAL_MS 1000
 #define ASK_MS 5000
 #define ASK_WHILE_IDLE_MS 60000
-#define ANSWER_MS 2000 /* until the first answer of the peers can be expected */
-#define FRESH_MS 15000
+#define ANSWER_MS 2000   /* until the first answer of the peers can be expected */
 #define IN_SYNC_MS 30000 /* since its latest block, a node counts as in sync */
 #define CONFIG_MS 60000
 #define NS_PER_MS 1000000
@@ -58,21 +56,10 @@ static bool is_recent(int64_t at_ms, int64_t span_ms)
 
 /* --- what others report --- */
 
-/* Updates `report` with a height that was just heard, and notes whether it has risen. */
-static void record_reported_height(struct height_report *report, uint64_t height)
-{
-    bool is_fresh = is_recent(report->heard_ms, FRESH_MS);
-    if (!is_fresh || height != report->height)
-        *report = (struct height_report){.height = height,
-                                         .since_ms = zclock_mono(),
-                                         .has_risen = is_fresh && height > report->height};
-    report->heard_ms = zclock_mono();
-}
-
 /* Returns whether the report is recent and its height has risen lately. */
 static bool is_report_rising(const struct agent *agent, const struct height_report *report)
 {
-    return is_recent(report->heard_ms, FRESH_MS) && report->has_risen &&
+    return witness_is_fresh(report) && report->has_risen &&
            report->heard_ms - report->since_ms < compute_stall_threshold_ms(agent);
 }
 
@@ -83,63 +70,12 @@ static bool is_report_ahead(const struct agent *agent, const struct height_repor
            report->height >= agent->guard.progress.height + AHEAD_BLOCKS;
 }
 
-/* Returns whether the reported height has stayed the same for long enough to show that the chain
- * has halted. A node that lags behind this one proves nothing. */
-static bool confirms_halt(const struct agent *agent, const struct height_report *report)
-{
-    return is_recent(report->heard_ms, FRESH_MS) &&
-           report->height + 1 >= agent->guard.progress.height &&
-           report->heard_ms - report->since_ms >= compute_stall_threshold_ms(agent) / 2;
-}
-
-static int compare_heights(const void *one, const void *other)
-{
-    const uint64_t *a = one, *b = other;
-    return (*a > *b) - (*a < *b);
-}
-
-/* Returns the height that more than half of the peers in a consensus dump have reached, or 0 if
- * there are none. A peer that has reported nothing yet has height 0. */
-static uint64_t read_majority_height(const json_t *dump)
-{
-    uint64_t heights[PEERS_MAX];
-    size_t count = 0, index;
-    const json_t *peer;
-    json_array_foreach(json_object_get(dump, "peers"), index, peer)
-    {
-        const json_t *state = json_object_get(json_object_get(peer, "peer_state"), "round_state");
-        const char *text = json_string_value(json_object_get(state, "height"));
-        if (count < PEERS_MAX && text && input_whole(text, &heights[count]) && heights[count] > 0)
-            count++;
-    }
-    qsort(heights, count, sizeof *heights, compare_heights);
-    return count > 0 ? heights[(count - 1) / 2] : 0;
-}
-
-/* Records the height of the majority of the node's peers, from its answer to
- * dump_consensus_state. */
 static void on_peer_heights(void *owner, const struct rpc_answer *answer)
 {
-    struct guard_progress *progress = &((struct agent *)owner)->guard.progress;
-    uint64_t height = answer->outcome == RPC_OK ? read_majority_height(answer->result) : 0;
-    progress->peers_ticket = 0;
-    if (height > 0)
-        record_reported_height(&progress->peers, height);
-}
-
-/* Records the greatest height among the healthy nodes of chain.others. */
-static void record_others_height(struct agent *agent)
-{
-    const struct chain_comparison *all = chain_comparison(agent->chain);
-    uint64_t best = 0;
-    for (uint32_t i = 1; i < all->count; i++) {
-        const struct chain_witness *one = &all->witnesses[i];
-        if (one->answered && one->verdict == CHAIN_WELL &&
-            (uint64_t)one->status.latest_height > best)
-            best = (uint64_t)one->status.latest_height;
-    }
-    if (best > 0)
-        record_reported_height(&agent->guard.progress.others, best);
+    struct agent *agent = owner;
+    agent->guard.progress.peers_ticket = 0;
+    if (answer->outcome == RPC_OK)
+        witness_take_own_peers(agent, answer->result);
 }
 
 /* Records the other nodes' height once the comparison of endpoints has ended. */
@@ -147,7 +83,7 @@ static void on_endpoints_compared(void *owner)
 {
     struct agent *agent = owner;
     agent->guard.progress.others_ticket = 0;
-    record_others_height(agent);
+    witness_take_others(agent);
 }
 
 /* Returns whether a follower takes blocks that are long past, although it does not say that it is
@@ -172,7 +108,7 @@ static void request_other_heights(struct agent *agent)
                   is_recent(agent->follow.block_seen_ms, compute_late_threshold_ms(agent));
     progress->asked_ms = zclock_mono();
     if (is_fed && feed_head(agent->feed).n > progress->height)
-        record_reported_height(&progress->others, feed_head(agent->feed).n);
+        witness_record_height(&progress->others, feed_head(agent->feed).n);
     if (is_fed && !takes_old_blocks(agent))
         return;
     if (progress->answers && progress->peers_ticket == 0)
@@ -185,24 +121,31 @@ static void request_other_heights(struct agent *agent)
 /* --- the node itself --- */
 
 /* Records whether the node answers, its height, and when that last rose. It comes from the feed or,
- * while no blocks are followed, from the comparison of endpoints. */
+ * while no blocks are followed, from the comparison of endpoints. Nothing renews that while blocks
+ * are read or an upgrade has the node, so the alarm's requests serve then. */
 static void record_own_height(struct agent *agent)
 {
     struct guard_progress *progress = &agent->guard.progress;
     const struct chain_comparison *all = chain_comparison(agent->chain);
     const struct feed_own *own = agent_get_own_node(agent);
-    bool is_fed = agent->follow.ready;
-    uint64_t height = is_fed ? own->latest.n : (uint64_t)all->witnesses[0].status.latest_height;
-    bool answered = progress->answers;
-    bool is_outdated = !is_fed && !agent->follow.blind && agent->follow.stage == AGENT_READING;
-    progress->answers =
-        is_fed ? own->answers && own->ours : all->count > 0 && all->witnesses[0].answered;
-    progress->catches_up = is_fed ? own->catching_up : all->witnesses[0].status.catching_up;
+    const struct alarm_sight *sight = &agent->alarm.sight;
+    bool is_fed = agent->follow.ready, answered = progress->answers;
+    bool is_outdated = !is_fed && !agent->follow.blind &&
+                       (agent->follow.stage == AGENT_READING || agent->life.suspended);
+    bool is_by_alarm = is_outdated && sight->has_asked;
+    const struct reply_status *status = is_by_alarm ? &sight->status : &all->witnesses[0].status;
+    uint64_t height = is_fed ? own->latest.n : (uint64_t)status->latest_height;
+    if (is_fed)
+        progress->answers = own->answers && own->ours;
+    else
+        progress->answers =
+            is_by_alarm ? sight->answers : all->count > 0 && all->witnesses[0].answered;
+    progress->catches_up = is_fed ? own->catching_up : status->catching_up;
     if (!progress->answers)
         return;
     if (height > progress->height && progress->height > 0)
         progress->rose_ms = zclock_mono();
-    if (height != progress->height || !answered || is_outdated)
+    if (height != progress->height || !answered || (is_outdated && !is_by_alarm))
         progress->height_ms = zclock_mono();
     progress->height = height;
 }
@@ -239,15 +182,29 @@ void guard_poll_progress(struct agent *agent)
     struct guard_progress *progress = &agent->guard.progress;
     const char *home = place_home(agent->settings);
     record_own_height(agent);
+    witness_poll_peer_count(agent);
     if (progress->answers && is_recent(progress->height_ms, compute_late_threshold_ms(agent)) &&
         !takes_old_blocks(agent))
         return;
     if (home && !is_recent(progress->config_ms, CONFIG_MS)) {
         progress->idle_ms = read_empty_block_interval_ms(home);
         progress->config_ms = zclock_mono();
+        witness_read_own_nodes(agent, home);
     }
     if (!is_recent(progress->asked_ms, choose_asking_interval_ms(agent)))
         request_other_heights(agent);
+}
+
+void guard_ask_for_heights(struct agent *agent)
+{
+    if (!is_recent(agent->guard.progress.asked_ms, ASK_MS))
+        request_other_heights(agent);
+}
+
+bool guard_wants_peer_heights(const struct agent *agent)
+{
+    return is_recent(agent->guard.progress.asked_ms, ASK_MS) &&
+           !is_recent(agent->follow.block_seen_ms, compute_late_threshold_ms(agent));
 }
 
 /* --- conclusions about the node and the chain --- */
@@ -273,12 +230,14 @@ bool guard_is_node_in_sync(const struct agent *agent)
            is_recent(progress->rose_ms, IN_SYNC_MS + idle_ms);
 }
 
-/* Returns whether the node's peers or the nodes of chain.others continue beyond the node's
- * height. */
+/* Returns whether the node's peers, the nodes of chain.others, the members of its group or their
+ * peers continue beyond the node's height. */
 static bool is_anyone_ahead(const struct agent *agent)
 {
     const struct guard_progress *progress = &agent->guard.progress;
-    return is_report_ahead(agent, &progress->peers) || is_report_ahead(agent, &progress->others);
+    return is_report_ahead(agent, &progress->peers) || is_report_ahead(agent, &progress->others) ||
+           is_report_ahead(agent, &agent->witnesses.members) ||
+           is_report_ahead(agent, &agent->witnesses.outside);
 }
 
 bool guard_is_left_behind(const struct agent *agent)
@@ -293,33 +252,62 @@ bool guard_is_far_behind(const struct agent *agent)
     return guard_chain_height(agent) > agent->guard.progress.height + FAR_BLOCKS;
 }
 
-uint64_t guard_chain_height(const struct agent *agent)
+uint64_t guard_chain_height_without_group(const struct agent *agent)
 {
     const struct guard_progress *progress = &agent->guard.progress;
     uint64_t best = agent->feed ? feed_head(agent->feed).n : 0;
     if (progress->height > best)
         best = progress->height;
-    if (is_recent(progress->others.heard_ms, FRESH_MS) && progress->others.height > best)
+    if (witness_is_fresh(&progress->others) && progress->others.height > best)
         best = progress->others.height;
     if (is_report_ahead(agent, &progress->peers) && progress->peers.height - 1 > best)
         best = progress->peers.height - 1; /* they work on the next block */
     return best;
 }
 
+uint64_t guard_chain_height(const struct agent *agent)
+{
+    const struct agent_witnesses *all = &agent->witnesses;
+    uint64_t best = guard_chain_height_without_group(agent);
+    if (is_report_ahead(agent, &all->members) && all->members.height > best)
+        best = all->members.height;
+    if (is_report_ahead(agent, &all->outside) && all->outside.height - 1 > best)
+        best = all->outside.height - 1;
+    return best;
+}
+
+static bool is_chain_moving(const struct agent *agent)
+{
+    return is_recent(agent->follow.block_seen_ms, compute_stall_threshold_ms(agent)) ||
+           is_recent(agent->guard.progress.rose_ms, compute_stall_threshold_ms(agent)) ||
+           is_anyone_ahead(agent);
+}
+
+bool guard_is_halt_proven(const struct agent *agent)
+{
+    return !is_chain_moving(agent) &&
+           witness_proves_halt(agent, compute_stall_threshold_ms(agent) / 2);
+}
+
 enum verdict_chain guard_judge_chain(const struct agent *agent)
 {
-    const struct guard_progress *progress = &agent->guard.progress;
-    bool has_blocks = is_recent(agent->follow.block_seen_ms, compute_stall_threshold_ms(agent)) ||
-                      is_recent(progress->rose_ms, compute_stall_threshold_ms(agent));
-    if (has_blocks || is_anyone_ahead(agent))
+    if (is_chain_moving(agent))
         return VERDICT_CHAIN_MOVES;
     if (agent_may_idle(agent) && agent_silent_ms(agent, HALTED_MS) == 0)
         return VERDICT_CHAIN_IDLES;
-    /* Peers that stay far ahead of the node might only be out of date. */
-    bool peers_confirm = confirms_halt(agent, &progress->peers) &&
-                         progress->peers.height < progress->height + AHEAD_BLOCKS;
-    return peers_confirm || confirms_halt(agent, &progress->others) ? VERDICT_CHAIN_HALTED
-                                                                    : VERDICT_CHAIN_UNKNOWN;
+    return guard_is_halt_proven(agent) ? VERDICT_CHAIN_HALTED : VERDICT_CHAIN_UNKNOWN;
+}
+
+bool guard_trial_awaits_chain(const struct agent *agent)
+{
+    const struct height_report *const reports[] = {&agent->guard.progress.peers,
+                                                   &agent->witnesses.outside};
+    uint64_t halt = agent->witnesses.patched_at;
+    for (size_t i = 0; i < sizeof reports / sizeof reports[0]; i++)
+        if (witness_is_fresh(reports[i]) && reports[i]->height >= halt + AHEAD_BLOCKS)
+            return false;
+    return halt > 0 && agent->guard.trial.record.stage != TRIAL_NONE &&
+           guard_chain_height(agent) <= halt + 1 && agent->guard.cause.line.kind == FAILURE_NONE;
 }
 
 uint64_t guard_count_unseen_blocks(const struct agent *agent, struct instant since)
@@ -332,7 +320,7 @@ uint64_t guard_count_unseen_blocks(const struct agent *agent, struct instant sin
                     progress->peers.height < progress->height + AHEAD_BLOCKS;
     enum verdict_chain chain = guard_judge_chain(agent);
     int64_t ms = instant_since(agent_now(), since);
-    if (ms <= 0 || is_fed || chain == VERDICT_CHAIN_HALTED ||
+    if (ms <= 0 || is_fed || chain == VERDICT_CHAIN_HALTED || guard_trial_awaits_chain(agent) ||
         (follows && chain == VERDICT_CHAIN_IDLES))
         return 0;
     if (follows &&

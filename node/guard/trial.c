@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "node/guard/guard.h"
+#include "node/guard/witness.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/home/upgrade_info.h"
@@ -162,12 +163,25 @@ static bool is_trial_superseded(const struct agent *agent)
            (!has_other_version(agent) || guard_has_trial_fixed_node(agent));
 }
 
+/* Returns the last block if the chain has halted, or might have: the node is stuck or has failed,
+ * and no one is seen to continue. Returns 0 otherwise. */
+static uint64_t find_halt_height(const struct agent *agent)
+{
+    enum verdict_chain chain = guard_judge_chain(agent);
+    bool is_stuck = (agent->guard.progress.answers && guard_is_node_stalled(agent)) ||
+                    agent->guard.cause.line.kind != FAILURE_NONE || guard_is_crashing(agent);
+    bool has_halted = chain == VERDICT_CHAIN_HALTED || (chain == VERDICT_CHAIN_UNKNOWN && is_stuck);
+    return has_halted ? guard_chain_height(agent) : 0;
+}
+
 /* Records that the node is being stopped for a change, with its limit of missed blocks and its
  * halt-height. A trial in progress keeps its count, unless it is superseded. */
 static void begin_change(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
     uint64_t halt_height = halt_settings_read_height(agent->settings);
+    if (!guard_trial_awaits_chain(agent))
+        agent->witnesses.patched_at = find_halt_height(agent);
     if (record->stage == TRIAL_NONE || is_trial_superseded(agent)) {
         guard_begin_budget(agent);
         record->stage = TRIAL_BEGUN;
@@ -424,7 +438,8 @@ static struct verdict_sight gather_verdict_facts(struct agent *agent, const stru
         .has_wrong_key = answers && !node->key_matches && !node->catching_up,
         .is_in_set = !is_follower && !is_paused && (!agent_is_ready(agent) || agent_in_set(agent)),
         .others_sign = settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON),
-        .has_backup = runtime_has_backup(agent->runtime)};
+        .has_backup = runtime_has_backup(agent->runtime),
+        .awaits_chain = guard_trial_awaits_chain(agent)};
 }
 
 /* Writes into node.failure the sentence that explains why the version has failed its trial. */

@@ -53,15 +53,16 @@ static void parse_trial_record(const json_t *kept, struct trial_record *record)
 }
 
 /* Returns the trial's record as the JSON object that trial.json holds. */
-static json_t *build_trial_json(const struct trial_record *record)
+static json_t *build_trial_json(const struct agent *agent)
 {
+    const struct trial_record *record = &agent->guard.trial.record;
     const struct verdict_account *account = &record->account;
     json_t *failed = json_array();
     for (size_t i = 0; i < GUARD_FAILED_MAX && *record->failed[i]; i++)
         json_array_append_new(failed, json_text(record->failed[i]));
     return json_pack(
         "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, s:o, s:I, s:b,"
-        " s:i, s:o, s:b, s:b, s:b}",
+        " s:i, s:o, s:b, s:b, s:b, s:o}",
         "version", 1, "stage", stages[record->stage], "target", json_text(record->version),
         "budget", account->budget == VERDICT_NO_BUDGET ? NULL : json_number(account->budget),
         "missed", json_number(account->missed), "share_before", (int)account->share_before,
@@ -73,7 +74,8 @@ static json_t *build_trial_json(const struct trial_record *record)
         "jailed_until_ms", (json_int_t)record->jailed_until.ms, "switched", record->has_switched,
         "steady_share", (int)account->steady_share, "given_up_at",
         json_number(record->given_up_at.n), "started", record->has_started, "upgrade_due",
-        record->was_upgrade_due, "unrestored", record->is_unrestored);
+        record->was_upgrade_due, "unrestored", record->is_unrestored, "patched_at",
+        json_number(agent->witnesses.patched_at));
 }
 
 /* Passes the trial's stage and the node's earlier health to the runtime, which keeps the previous
@@ -92,6 +94,7 @@ void guard_load_trial(struct agent *agent)
     json_t *kept = json_load(agent_dir(agent), NAME);
     trial->is_loaded = kept != NULL;
     parse_trial_record(kept, &trial->record);
+    agent->witnesses.patched_at = (uint64_t)in_number(kept, "patched_at");
     trial->evidence.has_signed_last = trial->record.has_signed_last;
     json_decref(kept);
     update_runtime_facts(agent);
@@ -122,7 +125,7 @@ void guard_save_trial(struct agent *agent)
         reserve_disk_space(agent);
     if (trial->record.stage == TRIAL_NONE)
         (void)guard_free_reserve(agent);
-    trial->is_unsaved = !json_save(dir, NAME, build_trial_json(&trial->record), NULL);
+    trial->is_unsaved = !json_save(dir, NAME, build_trial_json(agent), NULL);
     trial->is_loaded = true;
     trial->saved_ms = zclock_mono();
 }

@@ -262,6 +262,12 @@ void rollcall_wait_until_settled(struct rollcall *rollcall)
     }
 }
 
+const char *rollcall_explain_unreadable(const struct rollcall *rollcall)
+{
+    const struct probe *probe = rollcall->report ? NULL : choose_probe(rollcall);
+    return probe && probe->look.kind == LOOK_UNREADABLE ? probe->look.fault.text : "";
+}
+
 uint64_t rollcall_count_changes(const struct rollcall *rollcall)
 {
     return rollcall ? rollcall->changes : 0;

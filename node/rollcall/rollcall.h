@@ -68,6 +68,9 @@ void rollcall_wait_until_settled(struct rollcall *rollcall);
 /* Returns the roll call as JSON.md describes it, or NULL if the chain is not known to have halted.
  * It is borrowed until the loop continues, and contains no null. `rollcall` can be NULL. */
 json_t *rollcall_get(const struct rollcall *rollcall);
+/* Returns why the votes for a block that is late cannot be read, while that is not yet known to be a
+ * halt. Returns "" otherwise. */
+const char *rollcall_explain_unreadable(const struct rollcall *rollcall);
 /* Returns how often that result has changed. `rollcall` can be NULL. */
 uint64_t rollcall_count_changes(const struct rollcall *rollcall);
 /* Returns for how long it has had a result, or 0 if it has none. `rollcall` can be NULL. */

@@ -66,8 +66,8 @@ static struct agent_permit find_permit_in_draw(const struct agent *agent)
         permit.why =
             reason_format("lapsed", stop == OPEN_STOP_CLOCK, "%s", open_stop_sentence(stop));
     else if (agent_silent_ms(agent, latest.terms->quarter_ms) > 0)
-        permit.why =
-            reason_format("still", false, "the chain makes no new blocks, and may need this node");
+        permit.why = reason_format("still", false,
+                                   "no new blocks are seen, and the chain may need this node");
     return permit;
 }
 

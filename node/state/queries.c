@@ -61,9 +61,7 @@ bool agent_is_following(const struct agent *agent)
     return agent_is_ready(agent) && !agent->follow.blind && !agent->log.waiting_for[0];
 }
 
-/* Returns the core's stored state of turns, or the journal's before the core has started. Returns
- * NULL if there is neither. */
-static const struct coord_memory *find_turn_memory(const struct agent *agent)
+const struct coord_memory *agent_find_turn_memory(const struct agent *agent)
 {
     if (agent->turn.started)
         return &agent->core.memory;
@@ -72,13 +70,13 @@ static const struct coord_memory *find_turn_memory(const struct agent *agent)
 
 bool agent_node_is_wanted(const struct agent *agent)
 {
-    const struct coord_memory *memory = find_turn_memory(agent);
+    const struct coord_memory *memory = agent_find_turn_memory(agent);
     return !memory || memory->state != COORD_OFFLINE;
 }
 
 bool agent_is_in_maintenance(const struct agent *agent)
 {
-    const struct coord_memory *memory = find_turn_memory(agent);
+    const struct coord_memory *memory = agent_find_turn_memory(agent);
     return memory && coord_in_maintenance(memory);
 }
 
@@ -199,9 +197,19 @@ static int64_t longest_normal_gap_ms(const struct agent *agent)
     int64_t idle_ms = agent->guard.progress.idle_ms;
     if (agent->send.ticket != 0 && zclock_mono() - agent->send.sent_ms > TX_BLOCK_MS)
         return TX_BLOCK_MS; /* the agent's pending transaction should cause a block */
-    return idle_ms > 0 && idle_ms < INT64_MAX && view_empty_blocks(agent_view(agent))
-               ? idle_ms + TX_BLOCK_MS
-               : IDLE_CHAIN_MS;
+    const struct view *view = agent_view(agent);
+    bool has_empty_blocks =
+        view ? view_empty_blocks(view) : settings_chain(agent->settings)->empty_blocks;
+    return idle_ms > 0 && idle_ms < INT64_MAX && has_empty_blocks ? idle_ms + TX_BLOCK_MS
+                                                                  : IDLE_CHAIN_MS;
+}
+
+int64_t agent_get_idle_gap_ms(const struct agent *agent)
+{
+    bool may_idle = agent_view(agent) ? agent_may_idle(agent)
+                                      : !settings_chain(agent->settings)->empty_blocks ||
+                                            agent->guard.progress.idle_ms > 0;
+    return may_idle ? longest_normal_gap_ms(agent) : 0;
 }
 
 int64_t agent_silent_ms(const struct agent *agent, int64_t least_ms)

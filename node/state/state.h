@@ -6,6 +6,8 @@
  *     turn      the core, and its transactions          agent/step.c, agent/send.c
  *     node      the node, and who controls it           agent/runtime.c
  *     guard     what keeps the validator safe           guard/guard.h
+ *     witnesses what others report of the chain         guard/witness.h
+ *     alarm     the evidence that the node works        status/alarm.h
  *     group     the operator's other nodes              group/group.h
  *     queries   periodic queries of the chain           agent/chain.c
  *     peers     gossip                                  agent/peers.c
@@ -33,6 +35,7 @@
 #include "node/runtime/node_progress.h"
 #include "proto/gossip/gossip.h"
 #include "proto/base/shown.h"
+#include "node/state/alarm_state.h"
 #include "node/state/guard_state.h"
 #include "node/base/shell.h"
 
@@ -102,6 +105,8 @@ struct agent_follow {
     bool clock_odd;                /* the latest block suggests that a clock is wrong */
     /* The chain has halted as planned, so neither this node nor its peers are at fault. */
     bool halted;
+    /* Earlier blocks were read as headers alone, and the view takes them for signed by all. */
+    struct height signatures_from;
     struct height own_tx;  /* the latest block, if it has an own transaction without a result */
     uint64_t blind_ticket; /* of a chain_compare() in progress */
     int64_t blind_asked_ms;
@@ -161,8 +166,19 @@ enum node_holder {
     HELD_BY_UPGRADE,  /* an upgrade's steps are in progress */
 };
 
+enum restart_stage { RESTART_NONE, RESTART_WANTED, RESTART_STOPPING, RESTART_STARTING };
+
+/* The latest restart without a turn (agent/restart.h). */
+struct node_restart {
+    enum restart_stage stage;
+    uint64_t height;                /* the latest block before its START */
+    char failure[RUNTIME_TEXT_MAX]; /* of one of its steps; "": none */
+    bool has_resumed;               /* what the previous agent has left is dealt with */
+};
+
 struct agent_node {
     enum node_holder holder;
+    struct node_restart restart;
     struct runtime_facts facts;
     char kept[RUNTIME_KEPT_MAX], text[RUNTIME_TEXT_MAX];
     char failure[RUNTIME_TEXT_MAX]; /* of the latest failed step, for the gossip record */
@@ -296,7 +312,9 @@ struct agent {
 
     struct runtime *runtime;
     struct agent_node node;
-    struct guard_state guard;  /* guard/guard.h */
+    struct guard_state guard; /* guard/guard.h */
+    struct agent_witnesses witnesses;
+    struct agent_alarm alarm;
     struct upgrade *upgrade;   /* upgrade/upgrade.h */
     struct agent_group *group; /* group/group.h; NULL: the node is in none */
     struct gossip *gossip;     /* NULL: off, or not yet */
@@ -388,6 +406,9 @@ bool agent_is_away(const struct agent *agent);
 /* Returns whether a node that reports this consensus address signs for this validator. An all-zero
  * address, from a node that reports no status, counts too. A follower's node can have any. */
 bool agent_is_own_validator(const struct agent *agent, const uint8_t address[ADDRESS_SIZE]);
+/* Returns the core's stored state of turns, or the journal's before the core has started. Returns
+ * NULL if there is neither. */
+const struct coord_memory *agent_find_turn_memory(const struct agent *agent);
 /* Returns whether the node should be running, which it should unless a turn has taken it down. */
 bool agent_node_is_wanted(const struct agent *agent);
 /* Returns whether the node is stopped for manual work, according to the core, or to the journal if
@@ -425,6 +446,9 @@ int64_t agent_silent_ms(const struct agent *agent, int64_t least_ms);
 #define HALTED_MS 30000
 /* Returns whether the chain produces blocks only when there are transactions. */
 bool agent_may_idle(const struct agent *agent);
+/* Returns the longest time without a block that is normal on such a chain, or 0 on any other. Without
+ * blocks, that follows from the kind of chain and the node's config.toml. */
+int64_t agent_get_idle_gap_ms(const struct agent *agent);
 
 /* --- self.c --- */
 

@@ -171,7 +171,8 @@ static struct agent_reason explain_no_blocks(const struct agent *agent)
             "upgrade", true,
             "the chain has halted for an upgrade; it continues when enough nodes run the new "
             "version");
-    return reason_format("still", true, "the chain makes no new blocks; the agent waits for one");
+    return reason_format("still", true, "%s; the agent waits for one",
+                         status_describe_stillness(agent));
 }
 
 /* Returns whether the chain has refused the last transaction, and its error is known. */

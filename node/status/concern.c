@@ -40,6 +40,7 @@ struct concerns *concerns_collect(const struct agent *agent)
     concerns_check_agreed(agent, all);
     concerns_check_network(agent, all);
     concerns_check_group(agent, all);
+    concerns_check_alarm(agent, all);
     concerns_add_from_before_restart(agent, all);
     concerns_check_proposals(agent, all);
     for (uint32_t i = 0; i < all->count; i++)

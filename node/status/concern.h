@@ -5,13 +5,15 @@
  *     this validator          concern_validator.c --+                         |    metrics, page
  *     the next upgrade        concern_upgrade.c   --+--> concerns_collect() --+
  *     this node's group       concern_group.c     --+                         |
- *     the chain, the others   concern_network.c   --+                         +--> notifications
+ *     the chain, the others   concern_network.c   --+                         |
+ *     the last alarm          concern_alarm.c     --+                         +--> notifications
  *
  *   C1 one cause is reported once: a node that is down is not also one that misses blocks.
  *   C2 what goes as planned is MESSAGE_INFO at most.
  *   C3 a concern that kept the validator from signing ends when it signs again, and it has a minute
  *      for that.
- *   C4 the remedy is a list of words, apart from the sentence, and the agent would accept it. */
+ *   C4 the remedy is a list of words, apart from the sentence, and the agent would accept it.
+ *   C5 while the last alarm rings (alarm.h), a concern is critical. */
 #ifndef STAGGER_NODE_STATUS_CONCERN_H
 #define STAGGER_NODE_STATUS_CONCERN_H
 
@@ -71,6 +73,10 @@ void concerns_check_network(const struct agent *agent, struct concerns *all);
 void concerns_check_proposals(const struct agent *agent, struct concerns *all);
 /* Adds to `all` a request that has long waited for a member of the node's group, or its settings. */
 void concerns_check_group(const struct agent *agent, struct concerns *all);
+
+/* Adds to `all` that the evidence of a working node is overdue, unless a critical concern says why.
+ * That one gets the distance to jail. Call it after the checks that know causes. */
+void concerns_check_alarm(const struct agent *agent, struct concerns *all);
 
 /* Appends a concern and returns it, or NULL if the list is full. The caller can refine it until
  * the next one is added. With since_ms 0, it counts from when it was first listed. */

@@ -133,8 +133,7 @@ static bool is_doubt_urgent(const struct agent *agent, const struct agreed_recor
     return left_ms < PASSING_MS || (left_ms < SOON_MS && listed.listed_ms >= PASSING_MS);
 }
 
-/* Advises how to restart the node without a turn. Where a validator can be paused, its pause leaves
- * the node running. */
+/* Advises how to restart the node without a turn. */
 static struct advice advise_restart_by_force(const struct agent *agent)
 {
     bool stops_node = settings_watches_only(agent->settings) || agent_is_follower(agent);
@@ -143,14 +142,8 @@ static struct advice advise_restart_by_force(const struct agent *agent)
                                           " ends that, so that a turn can come")
                           : remedy_advise(SHELL_LINE("stagger", "reboot", "--end-maintenance"),
                                           " restarts the node, and ends that");
-    struct shell_line line =
-        SHELL_LINE("stagger", "pause", "--force", "--reason", "halt-height", "--wait");
-    shell_add_and(&line);
-    shell_add_word(&line, "stagger");
-    shell_add_word(&line, stops_node ? "unpause" : "reboot");
-    if (!stops_node)
-        shell_add_word(&line, "--end-maintenance");
-    return remedy_advise(line, " restarts the node without a turn, at your own risk");
+    return remedy_advise(SHELL_LINE("stagger", "reboot", "--now"),
+                         " restarts the node without a turn, at your own risk");
 }
 
 /* Reports that the restart which arms or disarms the node might not come before the height. */

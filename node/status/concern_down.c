@@ -1,10 +1,14 @@
 /* Detects that the node is down although it should run. That is an emergency, whoever was
  * working on it, until the node answers again. */
+#include <inttypes.h>
+
 #include "node/feed/turns.h"
 #include "node/driver/remedy.h"
+#include "node/home/node_user.h"
 #include "node/status/concern.h"
 #include "node/status/status.h"
 #include "node/guard/guard.h"
+#include "node/guard/witness.h"
 
 /* A node in the set counts as down after this time, so that people hear of it within a minute. */
 #define GONE_MS 15000
@@ -30,6 +34,24 @@ bool status_node_answers(const struct agent *agent)
     const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
     return agent->follow.blind || !agent->feed ? all && all->count > 0 && all->witnesses[0].answered
                                                : feed_own(agent->feed)->answers;
+}
+
+const char *status_describe_stillness(const struct agent *agent)
+{
+    if (agent->follow.halted || guard_is_halt_proven(agent))
+        return "the chain makes no new blocks";
+    return status_node_answers(agent) ? "its node shows no new blocks"
+                                      : "its node does not answer, so no new blocks are seen";
+}
+
+const char *status_describe_peers(const struct agent *agent, char text[STATUS_PEERS_MAX])
+{
+    int64_t peers = witness_count_peers(agent);
+    *text = '\0';
+    if (peers >= 0)
+        snprintf(text, STATUS_PEERS_MAX, "; it has %" PRId64 " peer%s", peers,
+                 peers == 1 ? "" : "s");
+    return text;
 }
 
 /* Returns how long the validator's signatures have been missing, or the blocks themselves if
@@ -199,6 +221,18 @@ static struct advice advise_on_unreachable_node(const struct agent *agent, bool 
     return advice;
 }
 
+/* Advises on a node that the agent starts as a user who cannot open its data. Returns false if that
+ * is not so. */
+static bool advise_on_roots_data(const struct agent *agent, struct advice *advice)
+{
+    struct fault why;
+    if (!runtime_driver(agent->settings)->is_parent ||
+        !home_explain_roots_data(agent->settings, &why, &advice->remedy))
+        return false;
+    text_fit(advice->text, sizeof advice->text, "its node is down: %s", why.text);
+    return true;
+}
+
 bool status_explain_node_down(const struct agent *agent, bool lasts, struct advice *advice)
 {
     /* The message of the node's last exit stays the cause while it is started again and again. */
@@ -209,6 +243,8 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct advi
         trouble = agent->guard.cause.last_exit;
     if (!is_meant_to_run(agent) || ((lasts || !*trouble) && !is_node_down(agent)))
         return false;
+    if (*trouble && !agent->node.halted && advise_on_roots_data(agent, advice))
+        return true;
     if (*trouble)
         *advice = advise_on_exited_node(agent, trouble);
     else if (can_runtime_see_node(agent) && !out && !is_unanswered_for_long(agent))

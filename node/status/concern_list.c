@@ -85,7 +85,7 @@ void concerns_describe_status(const struct agent *agent, char *text, size_t size
     if (agent_is_follower(agent))
         snprintf(text, size, "%s", status.sentence);
     else if (status.still && !said) /* who signed the last block signs none now */
-        snprintf(text, size, "the chain makes no new blocks");
+        snprintf(text, size, "%s", status_describe_stillness(agent));
     else
         snprintf(text, size, "%s%s%s", said ? "" : sets[status.set], said ? "" : "; ",
                  status.sentence);

@@ -8,6 +8,7 @@
 #include "node/status/concern.h"
 #include "node/status/status.h"
 #include "node/guard/guard.h"
+#include "node/guard/witness.h"
 
 #define ALONE_MS 60000
 #define CALLED_MAX 5
@@ -25,15 +26,14 @@ static uint64_t find_height_ahead(const struct agent *agent, uint64_t ours)
     return seen > ours + 1 ? seen : 0;
 }
 
-/* Returns whether anyone else can confirm the chain's state: an agent, a node of chain.others,
- * or the node's peers. */
+/* Returns whether anyone else is heard: an agent, a node of chain.others, or the node's peers. */
 static bool can_hear_others(const struct agent *agent)
 {
     const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
     for (uint32_t i = 1; all && i < all->count; i++)
         if (all->witnesses[i].answered)
             return true;
-    return guard_judge_chain(agent) == VERDICT_CHAIN_HALTED ||
+    return guard_is_halt_proven(agent) ||
            (agent->core.peers.known && agent->gossip && gossip_stats(agent->gossip).bound > 0);
 }
 
@@ -88,16 +88,19 @@ static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct
     uint64_t head = view_head(view).n, theirs = find_height_ahead(agent, head);
     const struct advice log = remedy_advise_log(agent->settings),
                         mend = advise_undo_or_restart(agent), restart = advise_restart(agent);
+    char peers[STATUS_PEERS_MAX], sums[ROLLCALL_SUMMARY_MAX];
+    status_describe_peers(agent, peers);
+    rollcall_summarize(rollcall_get(agent->rollcall), sums);
     if (theirs > 0)
         concern_set_remedy(agent,
                            concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
                                        "only this node has stopped, at block %" PRIu64
                                        ", and the others are at "
-                                       "%" PRIu64 ": %s; if that does "
+                                       "%" PRIu64 "%s: %s; if that does "
                                        "not help, check its peers and its disk; %s",
-                                       head, theirs, mend.text, log.text),
+                                       head, theirs, peers, mend.text, log.text),
                            shell_has_command(&mend.remedy) ? mend.remedy : log.remedy);
-    else if (can_hear_others(agent))
+    else if (guard_is_halt_proven(agent))
         report_stopped_chain(agent, since_ms, all);
     else
         concern_set_remedy(
@@ -105,11 +108,12 @@ static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct
             concern_add(
                 all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
                 "no new blocks after block %" PRIu64
-                ", and no other node answers: the agent cannot tell whether this node is stuck or the chain has halted; check this "
+                "%s: the agent cannot tell whether this node is stuck or the chain has halted%s; check this "
                 "host's network, and its node: %s, which costs nothing now; if that does not "
                 "help, the chain has stopped: keep this node running, and "
-                "contact the other operators. Nodes in chain.others would show which it is",
-                head, restart.text),
+                "contact the other operators. Other people's nodes in chain.others would show which it is%s%s",
+                head, can_hear_others(agent) ? "" : ", and no other node answers", peers,
+                restart.text, *sums ? "; by the votes that it has seen, " : "", sums),
             restart.remedy);
 }
 
@@ -132,6 +136,15 @@ static int64_t measure_silence_ms(const struct agent *agent)
                                                                                         : 0;
 }
 
+/* Returns whether the agent or the node has just started, so that strangers have had no time to
+ * confirm a halt. */
+static bool awaits_witnesses(const struct agent *agent)
+{
+    bool has_witnesses = can_hear_others(agent) || witness_count_peers(agent) > 0;
+    return has_witnesses && !guard_is_halt_proven(agent) && !guard_is_node_stalled(agent) &&
+           find_height_ahead(agent, view_head(agent_view(agent)).n) == 0;
+}
+
 /* Adds a concern if no new blocks come, unless a planned halt or a failure of the node explains
  * that. */
 static void check_block_production(const struct agent *agent, struct concerns *all)
@@ -139,7 +152,8 @@ static void check_block_production(const struct agent *agent, struct concerns *a
     int64_t silent_ms = agent->follow.ready ? measure_silence_ms(agent) : 0;
     bool tells = !agent->follow.halted && status_node_answers(agent);
     concern_mark_known(all, MESSAGE_HALTED, agent->follow.ready && tells && silent_ms == 0);
-    if (silent_ms > 0 && tells && (!concern_has_node_error(all) || status_is_hash_disputed(agent)))
+    if (silent_ms > 0 && tells && !awaits_witnesses(agent) &&
+        (!concern_has_node_error(all) || status_is_hash_disputed(agent)))
         report_no_blocks(agent, agent_now().ms - silent_ms, all);
 }
 

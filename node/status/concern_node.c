@@ -15,7 +15,8 @@
 #include "proto/base/input.h"
 #include "node/upgrade/upgrade.h"
 
-#define GONE_MS 30000  /* a restart is not worth reporting */
+#define GONE_MS 30000 /* a restart is not worth reporting */
+#define BURST_GAP_MS 10000
 #define HANGS_BLOCKS 2 /* the lag at which a node that signs nothing counts as hanging */
 
 /* Reports that the node signs with a different consensus key from this validator's. */
@@ -91,12 +92,14 @@ static void report_node_lag(const struct agent *agent, uint64_t own, uint64_t he
     bool hangs = silent || (agent_is_follower(agent) && guard_is_node_stalled(agent));
     const char *state = hangs ? "hangs at" : "shows";
     const struct advice mend = hangs ? advise_undo_or_restart(agent) : (struct advice){.text = ""};
+    char peers[STATUS_PEERS_MAX];
     struct concern *concern = concern_add(
         all, MESSAGE_NODE, hangs ? MESSAGE_CRITICAL : MESSAGE_WARNING, "down", 0,
         "its node %s block %" PRIu64 ", %" PRIu64 " behind the others, and is not catching "
-        "up: %s%scheck its peers and its disk; %s",
-        silent ? "hangs and signs nothing, at" : state, own, head - own, mend.text,
-        hangs ? "; if that does not help, " : "", log.text);
+        "up%s: %s%scheck its peers and its disk; %s",
+        silent ? "hangs and signs nothing, at" : state, own, head - own,
+        status_describe_peers(agent, peers), mend.text, hangs ? "; if that does not help, " : "",
+        log.text);
     concern_set_remedy(agent, concern, mend.remedy);
     concern_set_remedy(agent, concern, log.remedy);
 }
@@ -108,12 +111,16 @@ static void check_node_lag(const struct agent *agent, const struct feed_own *own
                            struct concerns *all)
 {
     uint64_t head = guard_chain_height(agent);
+    int64_t rose_ms = agent->guard.progress.rose_ms;
     bool is_unseen = head > feed_head(agent->feed).n; /* only its peers know these blocks */
     bool silent = agent_is_ready(agent) && agent_in_set(agent) &&
                   (is_unseen || !view_live(agent_view(agent), agent->core.self));
     uint64_t most = silent ? HANGS_BLOCKS : CONCERN_BEHIND_BLOCKS;
     bool fresh = zclock_mono() - own->seen_ms < HALTED_MS; /* what it told before is outdated */
-    bool rests = is_unseen ? guard_is_node_stalled(agent) : !guard_is_node_rising(agent);
+    /* A node that gains on the chain takes its blocks in bursts. */
+    bool has_risen =
+        guard_is_node_rising(agent) || (rose_ms != 0 && zclock_mono() - rose_ms < BURST_GAP_MS);
+    bool rests = is_unseen ? guard_is_node_stalled(agent) : !has_risen;
     bool lags = fresh && !own->catching_up && rests && own->latest.n + most < head;
     const char *missed = agent->node.missed;
     char halted[FAULT_MAX];

@@ -20,6 +20,8 @@
 #define LONG_MS 1800000       /* no halt that goes well takes so long */
 #define GOES_MS 60000         /* an agent that continues after a halt has begun by then */
 #define FEW_MS 300000         /* an operator who changes the node by hand is done by then */
+#define RETRY_MS 30000        /* in which a step that has failed once is tried again */
+#define EXITS_MIN 2           /* one exit can be a kill */
 #define CALLED_MAX 5
 
 /* Returns the text after the first ": ", or all of it if there is none. */
@@ -260,6 +262,34 @@ static void report_node_stuck_in_upgrade(const struct agent *agent, const json_t
                            has_remedy ? remedy : log.remedy);
 }
 
+/* Returns whether the attempt fails on this host: its data cannot be built, or its node keeps
+ * exiting. If the new chain makes no blocks for anyone, that is reported instead. */
+static bool does_attempt_fail_here(const struct halt_summary *summary)
+{
+    const struct ladder_memory *m = summary->ladder ? &summary->ladder->memory : NULL;
+    if (!m || m->state == LADDER_BUILDING)
+        return m && m->ends > 0;
+    bool has_blocks = m->state == LADDER_ENROLLED || m->state == LADDER_PROVEN;
+    return m->ends >= EXITS_MIN && (has_blocks || (m->state == LADDER_LAUNCHED && !summary->stops));
+}
+
+static void report_attempt_failing_here(const struct agent *agent,
+                                        const struct halt_summary *summary, struct concerns *all)
+{
+    const struct advice log = remedy_advise_log(agent->settings);
+    bool builds = summary->ladder->memory.state == LADDER_BUILDING;
+    const char *why = builds || !*agent->node.trouble ? agent->node.failure : agent->node.trouble;
+    char about[MESSAGE_ABOUT_MAX];
+    snprintf(about, sizeof about, "%.100s!!", summary->name);
+    struct concern *concern = concern_add(
+        all, MESSAGE_UNREADY, MESSAGE_CRITICAL, about, 0,
+        "upgrade %.60s fails on this host, where %s: %s%sthe agent keeps trying; %s", summary->name,
+        builds ? "its data cannot be built" : "its node keeps exiting", why, *why ? "; " : "",
+        builds ? "`stagger explain` shows what was tried" : log.text);
+    if (concern_set_remedy(agent, concern, builds ? SHELL_LINE("stagger", "explain") : log.remedy))
+        concern->settle_ms = RETRY_MS;
+}
+
 /* Writes the other validators that the upgrade waits for, as in "anna, 7A3F and 12 more". */
 static void list_awaited_validators(const struct agent *agent, const json_t *plan, char *text,
                                     size_t size)
@@ -395,6 +425,8 @@ static void check_upgrade_plan(const struct agent *agent, const struct halt_summ
     if (stands && (agent->node.fails || is_node_unready(plan) || in_bool(plan, "risks_jail"))) {
         report_node_stuck_in_upgrade(agent, plan, all);
     } else if (stands) {
+        if (does_attempt_fail_here(summary))
+            report_attempt_failing_here(agent, summary, all);
         if (!has_attempt_concern(all)) /* how far it is */
             report_halt_progress(agent, plan, summary, all);
     } else if (known) {
@@ -507,4 +539,45 @@ void concerns_check_upgrade(const struct agent *agent, struct concerns *all)
     }
     check_upgrade_plan(agent, &summary, plan, all);
     json_decref(plan);
+}
+
+/* --- for the last alarm --- */
+
+/* Returns the greatest height of the ladder's present attempt or a later one that other agents or
+ * the nodes of chain.others report. Those can have a new chain id. */
+static uint64_t find_ladder_height(const struct agent *agent, const struct halt_summary *summary)
+{
+    const struct chain_comparison *all = chain_comparison(agent->chain);
+    uint64_t best = 0;
+    for (uint32_t i = 0; i < summary->roll->count; i++) {
+        const struct roll_record *record = &summary->roll->voices[i].record;
+        if (record->attempt >= summary->attempt.attempt && record->seen.n > best)
+            best = record->seen.n;
+    }
+    for (uint32_t i = 1; i < all->count; i++)
+        if (all->witnesses[i].answered && (uint64_t)all->witnesses[i].status.latest_height > best)
+            best = (uint64_t)all->witnesses[i].status.latest_height;
+    return best;
+}
+
+/* Returns whether the ladder is on its way from the halt to the attempt's first block, and nothing
+ * has failed here. It has deadlines of its own for the other validators. */
+static bool is_ladder_stepping(const struct halt_summary *summary)
+{
+    const struct ladder_memory *m = summary->ladder ? &summary->ladder->memory : NULL;
+    if (!m || m->state < LADDER_HALTED || m->state == LADDER_ENROLLED || m->state == LADDER_PROVEN)
+        return false;
+    return m->ends < (m->state == LADDER_BUILDING ? 1 : EXITS_MIN);
+}
+
+struct halt_progress status_get_halt_progress(const struct agent *agent)
+{
+    const struct halt_summary summary = halt_summarize(agent);
+    if (!summary.ladder)
+        return (struct halt_progress){.stage = 0};
+    bool has_begun = summary.ladder->memory.begun;
+    return (struct halt_progress){.stage = summary.ladder->memory.state,
+                                  .is_stepping = is_ladder_stepping(&summary),
+                                  .first = has_begun ? summary.attempt.first.n : 0,
+                                  .seen = has_begun ? find_ladder_height(agent, &summary) : 0};
 }

@@ -54,11 +54,12 @@ static struct advice explain_missing_signatures(const struct agent *agent, bool 
         at_all ? advise_on_no_signature(agent) : advise_on_missed_blocks(agent);
     struct advice why = {.remedy = shell_has_command(&mend.remedy) && !is_behind ? mend.remedy
                                                                                  : log.remedy};
+    char peers[STATUS_PEERS_MAX];
     if (is_behind)
-        text_fit(why.text, sizeof why.text, "its node is %" PRIu64 " blocks behind%s; %s",
+        text_fit(why.text, sizeof why.text, "its node is %" PRIu64 " blocks behind%s%s; %s",
                  head - own->latest.n,
-                 guard_is_node_rising(agent) ? ", and signs again when it has caught up" : "",
-                 log.text);
+                 guard_is_node_stalled(agent) ? "" : ", and signs again when it has caught up",
+                 status_describe_peers(agent, peers), log.text);
     else if (at_all)
         text_fit(why.text, sizeof why.text, "its node is in sync; %s; or check its signer: %s",
                  mend.text, log.text);
@@ -417,7 +418,7 @@ static struct missed count_missed_blocks(const struct agent *agent)
     for (uint32_t i = 0; i + 2 < VIEW_BLOCKS_KEPT && view_pulse(view, h); i++, h.n--) {
         char sign = turns_sign(view, agent->core.self, h);
         bool signs = sign == '1';
-        if (sign == '.')
+        if (sign == '.' || h.n < agent->follow.signatures_from.n)
             break;
         missed.blocks++;
         missed.count += !signs;

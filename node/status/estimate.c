@@ -272,7 +272,7 @@ struct status_estimate status_estimate_wait(const struct agent *agent,
         return (struct status_estimate){.what = NULL};
     const char *what = between || leaving ? "turn" : "return";
     if (status->still)
-        return make_estimate(what, -1, "the chain makes no new blocks, and needs one first");
+        return make_estimate(what, -1, "no new blocks are seen, and it needs one first");
     if (status->why.code && strcmp(status->why.code, "joins-exhausted") == 0)
         return estimate_turn_in_next_round(agent);
     if (status->why.code && status->why.lasts)

@@ -43,7 +43,7 @@ const char *follower_describe_state(const struct agent *agent,
     if (!follower_is_in_sync(agent))
         return "its node is behind the chain";
     if (status->still)
-        return "the chain makes no new blocks";
+        return status_describe_stillness(agent);
     return role_is_node_in_set(agent) ? "in sync" : "in sync; not a validator";
 }
 

@@ -1,4 +1,5 @@
 /* Puts the validator's status together (status.h). */
+#include <inttypes.h>
 #include <string.h>
 
 #include "node/base/json_value.h"
@@ -30,7 +31,7 @@ static const char *describe_idle_state(const struct agent *agent,
     if (status->set == SET_OUT)
         return "out of the set";
     if (status->still)
-        return "the chain makes no new blocks";
+        return status_describe_stillness(agent);
     if (status->set == SET_SILENT)
         return "in the set, but not signing";
     if (status->set == SET_SIGNING)
@@ -77,6 +78,8 @@ static const char *describe_state(const struct agent *agent, const struct valida
     };
     enum coord_state state = agent->core.memory.state;
     bool out = status->set == SET_OUT;
+    if (agent->node.restart.stage != RESTART_NONE)
+        return "its node is being restarted, without a turn";
     if (agent->life.suspended)
         return "taking the node through an upgrade";
     if (!agent->turn.started)

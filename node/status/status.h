@@ -42,6 +42,24 @@ struct validator_status {
 /* Returns the validator's present status. */
 struct validator_status status_compute(const struct agent *agent);
 
+/* Returns the phrase for a time without new blocks. It blames the chain only if that is proven. */
+const char *status_describe_stillness(const struct agent *agent);
+
+/* How far an upgrade with a halt has come; all zero if there is none. */
+struct halt_progress {
+    uint32_t stage; /* changes with each of its steps */
+    bool
+        is_stepping; /* it is on its way to the attempt's first block, and nothing has failed here */
+    uint64_t first;  /* that block; 0: no attempt has begun */
+    uint64_t seen;   /* the latest block of this attempt or a later one that others report */
+};
+
+struct halt_progress status_get_halt_progress(const struct agent *agent); /* concern_upgrade.c */
+
+#define STATUS_PEERS_MAX 48
+/* Writes "; it has 3 peers", or "" if that is not known. Returns `text`. */
+const char *status_describe_peers(const struct agent *agent, char text[STATUS_PEERS_MAX]);
+
 /* A rough time until this validator's turn or return, with its basis. */
 struct status_estimate {
     bool known;

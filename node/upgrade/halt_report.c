@@ -375,8 +375,8 @@ static json_t *build_attempt_json(const struct halt *halt)
     bool named =
         m->state >= LADDER_AGREEING && m->state != LADDER_PROVEN && attempt.form != FORM_DATA;
     (void)!reopen_describe_mempool(halt, transactions, sizeof transactions);
-    return json_pack("{s:b, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "asks", halt->asks, "attempt",
-                     (int)m->attempt, "first",
+    return json_pack("{s:b, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "asks",
+                     halt->asks && m->state <= LADDER_READY, "attempt", (int)m->attempt, "first",
                      m->begun ? json_number(attempt.first.n) : json_null(), "seen",
                      m->seen.n > 0 ? json_number(m->seen.n) : json_null(), "proof",
                      m->begun ? json_number(attempt.first.n + halt->policy.trial) : json_null(),

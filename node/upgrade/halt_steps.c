@@ -81,6 +81,7 @@ static bool check_step_result(struct halt *halt, bool ok, const char *text)
         wake_set(work->soon, 0);
     } else if (!ok) {
         agent_say(halt->agent, LEVEL_BROKEN, "upgrade %.60s: %.250s", halt->kept.name, text);
+        text_fit(halt->agent->node.failure, sizeof halt->agent->node.failure, "%s", text);
         report_step_failure(halt);
     }
     return !work->stale && ok;

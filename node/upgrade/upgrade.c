@@ -183,10 +183,40 @@ static bool confirms_agreed_halt(const struct agent *agent, const char *word)
            !rolling_is_pending(agent) && !halt_is_active(&agent->upgrade->halt);
 }
 
+/* Returns whether the upgrade has installed its version and started the node with it. */
+static bool is_new_version_started(const struct agent *agent)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct halt *halt = &agent->upgrade->halt;
+    enum ladder_state state = halt->core.memory.state;
+    if (agent->life.suspended)
+        return (state == LADDER_LAUNCHED || state == LADDER_ENROLLED || state == LADDER_PROVEN) &&
+               (halt->work.want == HALT_GOAL_NONE || halt->work.want == HALT_GOAL_STARTED);
+    return at_height->early ||
+           (at_height->trial.plan.height > 0 &&
+            at_height->trial.plan.height == at_height->plan.height &&
+            (!switch_record_is_unfinished(&at_height->record) || agent->node.step == STEP_START));
+}
+
+/* Lets the node's new run be judged from scratch, and a step that has waited for it begin. */
+static void note_restart(struct agent *agent)
+{
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    node_height_forget(agent);
+    at_height->supervised = (struct supervised_node){.falls = runtime_falls(agent->runtime),
+                                                     .started_ms = zclock_mono()};
+    if (at_height->trial.plan.height > 0)
+        upgrade_trial_reset(agent);
+    if (agent->upgrade->halt.on)
+        wake_set(agent->upgrade->halt.work.soon, 0);
+}
+
 json_t *upgrade_refusal(const struct agent *agent, const char *word)
 {
     const struct halt *halt = &agent->upgrade->halt;
     bool go = strcmp(word, "go") == 0, turn = strcmp(word, "turn") == 0;
+    if (strcmp(word, "restart") == 0)
+        return is_new_version_started(agent) ? NULL : report_refuse_turn(agent);
     if (strcmp(word, "cancel") == 0)
         return agreed_refuse_cancel(agent);
     if (confirms_agreed_halt(agent, word))
@@ -204,6 +234,10 @@ json_t *upgrade_refusal(const struct agent *agent, const char *word)
 
 json_t *upgrade_command(struct agent *agent, const char *word)
 {
+    if (strcmp(word, "restart") == 0) {
+        note_restart(agent);
+        return NULL;
+    }
     bool go = strcmp(word, "go") == 0;
     struct fault fault;
     if (strcmp(word, "cancel") == 0)

@@ -47,10 +47,12 @@ void upgrade_on_gossip(struct agent *agent, bool first);
 void upgrade_on_step_ended(struct agent *agent, enum coord_step_kind step, bool ok, bool late,
                            const char *text);
 
-/* Runs the operator's command "go", "retry", "trust" or "give-up", and returns the answer. */
+/* Runs the operator's command "go", "retry", "trust" or "give-up", and returns the answer.
+ * "restart" only reports a restart without a turn, and has none. */
 json_t *upgrade_command(struct agent *agent, const char *word);
 /* Returns the JSON refusal for the command `word` ("go", "retry", "trust" or "give-up"), or NULL if
- * it is allowed. "turn" stands for any command that needs a turn, which only a halt prevents. */
+ * it is allowed. "turn" stands for any command that needs a turn, which only a halt prevents,
+ * and "restart" for a restart without one, which is refused until the new version is in place. */
 json_t *upgrade_refusal(const struct agent *agent, const char *word);
 
 /* Returns whether the chain has reported that no upgrade comes, and none is in progress. */

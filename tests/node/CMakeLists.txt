@@ -100,7 +100,7 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrappin
     endforeach()
     stagger_test(test_node_progress SOURCES test_node_progress.c LIBS stagger_node)
     target_link_options(test_node_progress PRIVATE -Wl,--wrap=zclock_mono)
-    stagger_test(test_agent_store SOURCES test_agent_store.c journal_sim.c ../coord/member_world.c
+    stagger_test(test_agent_store SOURCES test_agent_store.c idle_guard.c journal_sim.c ../coord/member_world.c
         ../coord/member_chain.c LIBS stagger_node)
     foreach(name IN ITEMS zclock_mono coord_step feed_head feed_view feed_pace feed_look feed_own feed_validator)
         target_link_options(test_agent_store PRIVATE "-Wl,--wrap=${name}")

@@ -116,8 +116,9 @@ void agent_changed(struct agent *agent)
 json_t *upgrade_command(struct agent *a, const char *word)
 {
     (void)a;
-    return strcmp(word, "turn") == 0 ? NULL /* no upgrade stands against one */
-                                     : json_refusal(COMMAND_REFUSED, "no-upgrade", word);
+    if (strcmp(word, "turn") == 0 || strcmp(word, "restart") == 0)
+        return NULL; /* no upgrade stands against one */
+    return json_refusal(COMMAND_REFUSED, "no-upgrade", word);
 }
 
 void agent_request_restart(struct agent *a)

@@ -21,6 +21,7 @@
 #include "node/notify/sender.h"
 #include "node/notify/queue.h"
 #include "node/guard/guard.h"
+#include "node/guard/witness.h"
 #include "node/upgrade/agreed_internal.h"
 
 #define TICK_MS 3000
@@ -406,6 +407,8 @@ static void update_node_comparison(void)
     all->count = 2;
     all->witnesses[0].answered = night.chain.node.up;
     all->witnesses[1].answered = night.reachable;
+    if (night.reachable && night.chain_stopped)
+        witness_record_height(&night.agent->witnesses.others, night.chain.height);
 }
 
 /* Brings the agent up to date with the simulated world, runs its periodic checks, and answers its

@@ -350,7 +350,7 @@ static void a_disk_with_room_again_needs_a_restart(void **state)
 static void report_others_stopped_at(uint64_t height)
 {
     int64_t now_ms = night.chain.now.ms;
-    night.agent->guard.progress.others = (struct height_report){
+    night.agent->witnesses.others = night.agent->guard.progress.others = (struct height_report){
         .height = height, .heard_ms = now_ms, .since_ms = now_ms - MINUTE_MS};
 }
 

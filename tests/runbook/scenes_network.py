@@ -37,11 +37,28 @@ def behind_its_peers(world: World) -> Acts:
     return {"restart it": lambda: world.take_back(0)}
 
 
-def halted(net: Devnet) -> Acts:
-    """Kills two of the four nodes, and returns the action that starts them again."""
-    for node in (1, 2):
+@scene("report_overdue_evidence", "nothing has shown for", limit_s=120, chains=("cosmos",))
+def dead_and_unreadable(world: World) -> None:
+    """Its node signs nothing and delivers no blocks until it is restarted, so the agent never gets to follow the chain."""
+    net, hands = world.devnet(), world.in_its_hands()
+    program, started = world.program_of(0), world.net.home / "started"
+    good = program.read_text()
+    net.hand("program", str(program), "--software", "v1-no-blocks")
+    program.write_text(program.read_text().replace("\nexec ", f"\necho $$ >>{started}\nexec ", 1))
+
+    def hide_while_dead(_: object, result: object) -> object:
+        return None if str(net.pid(0)) in started.read_text().split() else result
+    node = world.stack.enter_context(Proxy(net.urls[0], dict.fromkeys(("block", "commit", "blockchain"), hide_while_dead)))
+    world.agent(0, {**hands, "chain.node": node.here, "chain.others": None}).start()
+    world.until(lambda: net.pid(0), "its node runs")
+    program.write_text(good)
+
+
+def halted(net: Devnet, nodes: tuple[int, ...] = (1, 2)) -> Acts:
+    """Kills more than a third of the nodes, and returns the action that starts them again."""
+    for node in nodes:
         net.node("kill", node)
-    return {"contact the other operators": lambda: [net.node("start", node) for node in (1, 2)]}
+    return {"contact the other operators": lambda: [net.node("start", node) for node in nodes]}
 
 
 @scene("report_stopped_chain", "the chain has stopped for everyone", chains=("kira", "cosmos"))
@@ -54,10 +71,20 @@ def chain_halted(world: World) -> Acts:
 
 @scene("report_stopped_chain", "the chain has stopped for everyone")
 def peers_halted(world: World) -> Acts:
-    """The same, and only the node's peers show it."""
+    """The same, and only the node's three peers show it."""
+    net = world.devnet("kira", 7)
+    world.ready(0, {"chain.others": None})
+    return halted(net, (1, 2, 3))
+
+
+@scene("report_no_blocks", "cannot tell whether")
+def one_peer_left(world: World) -> Acts:
+    """The same with a single peer, which proves nothing."""
     net = world.devnet()
     world.ready(0, {"chain.others": None})
-    return halted(net)
+    acts = halted(net)
+    world.wait_for("the chain has halted; it has 1 peer;", 90)
+    return acts
 
 
 @scene("report_no_blocks", "and no other node answers")

@@ -247,6 +247,17 @@ def other_genesis(world: World) -> Acts:
     return {"compare the exports": fix_export_and_retry}
 
 
+@scene("report_attempt_failing_here", says="its data cannot be built", limit_s=200)
+def export_fails(world: World) -> Acts:
+    """The old binary fails to export the state."""
+    start_single_validator(world, GOOD)
+    program = world.program_of(0)
+    good = program.read_text()
+    program.write_text(good.replace("\nexec ", '\n[ "$1" = export ] && { echo "out of memory" >&2; exit 1; }\nexec ', 1))
+    propose_upgrade(world, GOOD, "--new-chain-id", "next-1")
+    return {"out of memory": lambda: program.write_text(good)}
+
+
 @scene("report_upgrade_trial", says="can be rolled back until block", informs=True, limit_s=150)
 def on_trial(world: World) -> None:
     start_single_validator(world, GOOD)

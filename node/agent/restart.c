@@ -1,0 +1,202 @@
+/* Restarts the present version without a turn (restart.h). */
+#include "node/agent/restart.h"
+
+#include <inttypes.h>
+
+#include "node/agent/internal.h"
+#include "node/base/file.h"
+#include "node/base/json_value.h"
+#include "node/group/group.h"
+#include "node/guard/guard.h"
+#include "node/state/permit.h"
+#include "node/upgrade/upgrade.h"
+
+#define NAME "restart"
+
+/* --- the request --- */
+
+/* Returns whether the core cannot begin a restart, however little the network needs the node.
+ * Without blocks it knows that only of a sentry, and of a node that is down on a chain with a pause. */
+static bool is_core_unable(const struct agent *agent)
+{
+    const struct coord *core = &agent->core;
+    if (!agent_hears_commands(agent) || core->store_broken)
+        return true;
+    return agent->follow.blind && coord_between_turns(core->memory.state) &&
+           !agent_is_follower(agent) &&
+           (settings_watches_only(agent->settings) || core->node.reachable);
+}
+
+bool restart_takes_request(const struct agent *agent, const struct agent_request *request)
+{
+    if (request->question != ASK_REBOOT || *request->target || request->restore ||
+        request->end_maintenance || request->needs_turn)
+        return false;
+    if (request->now || agent->node.restart.stage != RESTART_NONE)
+        return true;
+    bool is_in_halt = agent->follow.halted && !agent->life.suspended && !agent->node.halted;
+    bool is_down = agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN;
+    bool is_useless = agent->alarm.is_silent || is_down || agent->guard.signing.needs_restart;
+    return (is_in_halt || (is_useless && is_core_unable(agent))) &&
+           !group_explain_no_stop(agent).code;
+}
+
+json_t *restart_find_refusal(const struct agent *agent, const struct agent_request *request)
+{
+    enum coord_step_kind step = agent->node.step;
+    bool is_changing = agent->guard.trial.record.stage == TRIAL_RETURNING ||
+                       agent->core.memory.step == STEP_REINIT;
+    json_t *refusal = upgrade_refusal(agent, "restart");
+    if (refusal)
+        return refusal;
+    if (agent->node.restart.stage != RESTART_NONE && (step != STEP_START || !request->now))
+        return json_refusal(COMMAND_REFUSED, "busy", "the node is being restarted already");
+    if (is_changing || (step != STEP_NONE && step != STEP_START))
+        return json_refusal(COMMAND_REFUSED, "busy",
+                            "the agent is stopping or changing the node, and starts it after that");
+    if (step == STEP_START && !request->now)
+        return json_refusal(COMMAND_REFUSED, "busy",
+                            "the node is being started: `stagger reboot --now` interrupts that");
+    return NULL;
+}
+
+/* Returns whether the validators that sign have no more than two thirds without this one. */
+static bool does_chain_need_node(const struct agent *agent)
+{
+    const struct view *view = agent_view(agent);
+    const struct view_pulse *pulse = view_pulse(view, view_head(view));
+    int64_t own = view_validator(view, agent->core.self)->power;
+    return view_live(view, agent->core.self) &&
+           3 * (pulse->live_weight - own) <= 2 * pulse->members_weight;
+}
+
+/* Returns what a restart without turn and group costs, as a JSON array of sentences. */
+static json_t *list_costs(const struct agent *agent)
+{
+    json_t *costs = json_array();
+    const struct agent_reason group = group_explain_no_stop(agent);
+    bool is_member = !agent_is_follower(agent) && (!agent_is_ready(agent) || agent_in_set(agent));
+    int64_t left = agent_misses_left(agent);
+    json_array_append_new(
+        costs, json_string(is_member ? "without a turn, the validator misses the blocks until its "
+                                       "node is back, and others might be down at the same time"
+                                     : "without a turn, whatever depends on this node is cut off "
+                                       "until it is back"));
+    if (is_member && left >= 0 && left < INT64_MAX)
+        json_array_append_new(
+            costs, json_sprintf("the chain jails it after %" PRId64 " more missed blocks", left));
+    if (is_member && agent_is_ready(agent) && does_chain_need_node(agent))
+        json_array_append_new(costs, json_string("too few others sign: the chain makes no blocks "
+                                                 "until this node is back"));
+    if (group.code)
+        json_array_append_new(costs, json_sprintf("its group is overruled: %s", group.sentence));
+    if (agent->alarm.is_migrating)
+        json_array_append_new(
+            costs, json_string("the node is busy, and a migration of its data "
+                               "would have to begin again, or might leave them damaged"));
+    return costs;
+}
+
+/* --- the steps --- */
+
+static void begin_step(struct agent *agent, enum coord_step_kind step)
+{
+    struct agent_node *node = &agent->node;
+    node->restart.stage = step == STEP_STOP ? RESTART_STOPPING : RESTART_STARTING;
+    node->step = node->carried_step = step;
+    node->step_ms = zclock_mono();
+    if (step == STEP_START && node->waits == STEP_START)
+        node->waits = STEP_NONE; /* the end of this one answers it */
+    node->restart.height = agent->alarm.latest.height;
+    if (step == STEP_START)
+        guard_forget_failure_cause(agent);
+    runtime_step(agent->runtime, step);
+}
+
+json_t *restart_begin(struct agent *agent, const struct agent_request *request)
+{
+    json_t *costs = request->now ? list_costs(agent) : NULL;
+    struct fault fault;
+    agent_say(agent, LEVEL_INFO, "the operator's command: reboot%s; the node is restarted at once",
+              request->now ? " --now" : "");
+    /* A full disk must not prevent the restart that it makes necessary. */
+    if (!file_save(agent_dir(agent), NAME, "", 0, &fault))
+        agent_say(agent, LEVEL_UNUSUAL, "%s", fault.text);
+    agent->node.restart = (struct node_restart){.stage = RESTART_WANTED, .has_resumed = true};
+    if (agent->node.step == STEP_NONE)
+        begin_step(agent, STEP_STOP);
+    else
+        runtime_hurry(agent->runtime);
+    return json_pack("{s:b, s:s, s:o*}", "ok", 1, "text",
+                     "the node is being restarted, without a turn", "risks", costs);
+}
+
+bool restart_take_step_end(struct agent *agent, bool ok, const char *text)
+{
+    struct node_restart *restart = &agent->node.restart;
+    if (restart->stage > RESTART_WANTED && !ok)
+        text_fit(restart->failure, sizeof restart->failure, "%s", text);
+    switch (restart->stage) {
+    case RESTART_WANTED:
+        begin_step(agent, STEP_STOP);
+        return true;
+    case RESTART_STOPPING: /* even after a failure, so that hooks undo what others have done */
+        begin_step(agent, STEP_START);
+        return true;
+    case RESTART_STARTING:
+        restart->stage = RESTART_NONE;
+        agent->queries.node_started_ms = zclock_mono();
+        file_remove(agent_dir(agent), NAME);
+        json_decref(upgrade_command(agent, "restart"));
+        return false;
+    case RESTART_NONE:
+        break;
+    }
+    return false;
+}
+
+void restart_resume(struct agent *agent)
+{
+    char text[1];
+    size_t size;
+    bool is_missing;
+    struct fault ignored;
+    if (agent->node.restart.has_resumed || !agent->runtime)
+        return;
+    agent->node.restart.has_resumed = true;
+    if (!file_load(agent_dir(agent), NAME, text, sizeof text, &size, &is_missing, &ignored))
+        return;
+    /* A turn or an upgrade that controls the node starts it by itself. */
+    if (agent_node_is_free(agent) && agent_node_is_wanted(agent) &&
+        agent->node.holder != HELD_BY_UPGRADE)
+        begin_step(agent, STEP_START);
+    else
+        file_remove(agent_dir(agent), NAME);
+}
+
+json_t *restart_judge_outcome(const struct agent *agent)
+{
+    const struct agent_alarm *alarm = &agent->alarm;
+    int64_t started_ms = agent->queries.node_started_ms;
+    const char *text = NULL;
+    if (agent->node.restart.stage != RESTART_NONE)
+        return NULL;
+    if (*agent->node.restart.failure)
+        return json_refusal(COMMAND_FAILED, "step", "%s", agent->node.restart.failure);
+    if (guard_is_crashing(agent))
+        return json_refusal(COMMAND_FAILED, "node", "the node keeps exiting: %s",
+                            agent->guard.cause.last_exit);
+    if (!agent->guard.progress.answers || agent->guard.progress.height_ms < started_ms)
+        return NULL;
+    /* A block has the signatures for the one before it, which can be from before the stop. */
+    if (alarm->evidence.height > agent->node.restart.height + 2 &&
+        alarm->evidence.made_ms > started_ms)
+        text = agent_is_follower(agent) ? "restarted, and in sync again"
+                                        : "restarted, and signing again";
+    else if (alarm->answer == ALARM_OUT_OF_SET)
+        text = "restarted; the validator is out of the set";
+    else if (alarm->answer == ALARM_IDLE_CHAIN || alarm->answer == ALARM_HALT ||
+             alarm->answer == ALARM_UPGRADE_STEP)
+        text = "restarted; no block has come since";
+    return text ? json_pack("{s:b, s:s, s:s}", "ok", 1, "code", "done", "text", text) : NULL;
+}

@@ -1,0 +1,35 @@
+/* Restarts the present version at once, without a turn (invariant `can-restart`): for `stagger
+ * reboot --now`, and for `stagger reboot` when the node gives the network nothing and the core cannot
+ * take the request, as while blocks are read or during an upgrade's halt.
+ *
+ *     RESTART_WANTED --> RESTART_STOPPING --> RESTART_STARTING --> RESTART_NONE
+ *     a START that is in progress is cut short
+ *
+ * It needs neither the chain nor the journal, and installs nothing. Its START passes the start gate,
+ * and ends like any other, so a turn or an upgrade whose START was cut short gets its result. The
+ * file `restart` in agent.dir makes the next agent start a node that this one has left stopped. */
+#ifndef STAGGER_NODE_AGENT_RESTART_H
+#define STAGGER_NODE_AGENT_RESTART_H
+
+#include "node/agent/desk.h"
+
+/* Returns whether the request is carried out by such a restart, and not by the core. */
+bool restart_takes_request(const struct agent *agent, const struct agent_request *request);
+
+/* Returns the JSON refusal of a request that it takes, or NULL. */
+json_t *restart_find_refusal(const struct agent *agent, const struct agent_request *request);
+
+/* Begins the restart, and returns the JSON answer with what that costs. */
+json_t *restart_begin(struct agent *agent, const struct agent_request *request);
+
+/* Takes the end of a step. Returns true if the restart continues with its next one, so that no other
+ * part must hear of it. */
+bool restart_take_step_end(struct agent *agent, bool ok, const char *text);
+
+/* Starts the node if the previous agent has ended in the middle of a restart. Call it each second. */
+void restart_resume(struct agent *agent);
+
+/* Returns the JSON answer for a command that waits for the restart, or NULL while there is none. */
+json_t *restart_judge_outcome(const struct agent *agent);
+
+#endif

@@ -1,0 +1,272 @@
+/* Collects the heights that others report, and who of them is a stranger (witness.h). */
+#include "node/guard/witness.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/base/json_value.h"
+#include "node/base/node_options.h"
+#include "proto/base/input.h"
+
+#define HEIGHTS_MAX 512
+#define COUNT_MS 30000        /* between two requests for the number of peers */
+#define COUNT_FRESH_MS 100000 /* for so long that number is shown */
+#define FNV_BASIS UINT64_C(0xcbf29ce484222325)
+#define FNV_PRIME UINT64_C(0x100000001b3)
+
+static bool is_within(int64_t at_ms, int64_t span_ms)
+{
+    return at_ms != 0 && zclock_mono() - at_ms < span_ms;
+}
+
+bool witness_is_fresh(const struct height_report *report)
+{
+    return is_within(report->heard_ms, WITNESS_FRESH_MS);
+}
+
+void witness_record_height(struct height_report *report, uint64_t height)
+{
+    bool is_fresh = witness_is_fresh(report);
+    if (!is_fresh || height != report->height)
+        *report = (struct height_report){.height = height,
+                                         .since_ms = zclock_mono(),
+                                         .has_risen = is_fresh && height > report->height};
+    report->heard_ms = zclock_mono();
+}
+
+/* --- the operator's own nodes --- */
+
+/* Returns a hash of the node id at the start of "ID", "ID@HOST:PORT" or "ID,ID". */
+static uint64_t hash_node_id(const char *text)
+{
+    uint64_t hash = FNV_BASIS;
+    for (size_t i = 0, length = strcspn(text, "@, "); i < length; i++)
+        hash = (hash ^ (unsigned char)text[i]) * FNV_PRIME;
+    return hash;
+}
+
+static bool is_own_node(const struct agent_witnesses *all, uint64_t id)
+{
+    for (uint32_t i = 0; i < all->own_id_count; i++)
+        if (all->own_ids[i] == id)
+            return true;
+    return false;
+}
+
+void witness_note_own_node(struct agent *agent, const char *node_id)
+{
+    struct agent_witnesses *all = &agent->witnesses;
+    uint64_t id = hash_node_id(node_id);
+    if (id != FNV_BASIS && !is_own_node(all, id) && all->own_id_count < WITNESS_OWN_IDS_MAX)
+        all->own_ids[all->own_id_count++] = id;
+}
+
+void witness_read_own_nodes(struct agent *agent, const char *home)
+{
+    static const char *const keys[] = {"private_peer_ids", "unconditional_peer_ids"};
+    char value[NODE_CONFIG_VALUE_MAX], *rest = NULL;
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        if (!node_options_find_value(home, keys[i], value))
+            continue;
+        for (char *id = strtok_r(value, ", ", &rest); id; id = strtok_r(NULL, ", ", &rest))
+            witness_note_own_node(agent, id);
+    }
+}
+
+/* --- chain.others --- */
+
+void witness_take_others(struct agent *agent)
+{
+    const struct chain_comparison *all = chain_comparison(agent->chain);
+    uint64_t best = 0, best_stranger = 0;
+    witness_note_own_node(agent, all->witnesses[0].status.node_id);
+    for (uint32_t i = 1; i < all->count; i++) {
+        const struct chain_witness *one = &all->witnesses[i];
+        uint64_t height = (uint64_t)one->status.latest_height;
+        if (!one->answered || one->verdict != CHAIN_WELL)
+            continue;
+        if (height > best)
+            best = height;
+        if (height > best_stranger &&
+            !is_own_node(&agent->witnesses, hash_node_id(one->status.node_id)))
+            best_stranger = height;
+    }
+    if (best > 0)
+        witness_record_height(&agent->guard.progress.others, best);
+    if (best_stranger > 0)
+        witness_record_height(&agent->witnesses.others, best_stranger);
+}
+
+/* --- peers --- */
+
+static int compare_heights(const void *one, const void *other)
+{
+    const uint64_t *a = one, *b = other;
+    return (*a > *b) - (*a < *b);
+}
+
+/* Sorts the heights, and records the one that more than half of them have reached. */
+static void record_majority_height(struct height_report *report, uint64_t *heights, size_t count)
+{
+    qsort(heights, count, sizeof *heights, compare_heights);
+    if (count > 0)
+        witness_record_height(report, heights[(count - 1) / 2]);
+}
+
+/* Returns the height on which a peer of a consensus dump works, or 0 if it has reported none. */
+static uint64_t read_peer_height(const json_t *peer)
+{
+    const json_t *state = json_object_get(json_object_get(peer, "peer_state"), "round_state");
+    uint64_t height = 0;
+    return input_whole(in_text(state, "height"), &height) ? height : 0;
+}
+
+/* Returns whether the node's consensus has failed in its present run. It reads no more messages of
+ * its peers then, and keeps showing their heights of that moment. The binary that has stopped for
+ * an upgrade does not answer again, so a node that has been away since runs a different one.
+ * Without the node's log, a failure shows in that the node cannot deliver its own blocks. */
+static bool are_own_peers_frozen(const struct agent *agent)
+{
+    enum failure_kind kind = agent->guard.cause.line.kind;
+    bool is_reading = agent->follow.stage == AGENT_READING && !agent->life.suspended;
+    if (is_reading && *agent->log.waiting_for && !agent->log.progresses)
+        return true;
+    if (kind == FAILURE_NEEDS_UPGRADE)
+        return agent->guard.progress.height_ms <= agent->witnesses.failed_ms;
+    return kind != FAILURE_NONE;
+}
+
+/* Stores an outside peer, in place of its earlier report or else of the oldest one. */
+static void store_outside_peer(struct agent_witnesses *all, struct outside_peer peer)
+{
+    struct outside_peer *place = all->peers;
+    for (struct outside_peer *one = all->peers; one < all->peers + WITNESS_PEERS_MAX; one++) {
+        if (one->id == peer.id) {
+            place = one;
+            break;
+        }
+        if (one->heard_ms < place->heard_ms)
+            place = one;
+    }
+    *place = peer;
+}
+
+/* Judges the outside peers that were heard lately by their majority. */
+static void sum_up_outside_peers(struct agent *agent)
+{
+    struct agent_witnesses *all = &agent->witnesses;
+    uint64_t heights[WITNESS_PEERS_MAX];
+    bool is_frozen = are_own_peers_frozen(agent);
+    all->outside_count = 0;
+    for (const struct outside_peer *one = all->peers; one < all->peers + WITNESS_PEERS_MAX; one++)
+        if (is_within(one->heard_ms, WITNESS_FRESH_MS) && (one->is_by_member || !is_frozen) &&
+            !is_own_node(all, one->id))
+            heights[all->outside_count++] = one->height;
+    record_majority_height(&all->outside, heights, all->outside_count);
+}
+
+static void store_outside_peers(struct agent *agent, const json_t *dump, bool is_by_member)
+{
+    const json_t *peer;
+    size_t index;
+    json_array_foreach(json_object_get(dump, "peers"), index, peer)
+    {
+        const char *address = in_text(peer, "node_address");
+        const struct outside_peer heard = {.id = *address ? hash_node_id(address) : index + 1,
+                                           .height = read_peer_height(peer),
+                                           .heard_ms = zclock_mono(),
+                                           .is_by_member = is_by_member};
+        if (heard.height > 0 && index < HEIGHTS_MAX)
+            store_outside_peer(&agent->witnesses, heard);
+    }
+}
+
+static void record_peer_count(struct agent_witnesses *all, const json_t *answer)
+{
+    const json_t *peers = json_object_get(answer, "peers");
+    if (!json_is_array(peers) && !json_is_null(peers))
+        return;
+    all->peer_count = (uint32_t)json_array_size(peers);
+    all->counted_ms = zclock_mono();
+}
+
+void witness_take_own_peers(struct agent *agent, const json_t *dump)
+{
+    uint64_t heights[HEIGHTS_MAX];
+    size_t count = 0, index;
+    const json_t *peer;
+    json_array_foreach(json_object_get(dump, "peers"), index, peer)
+    {
+        if (count < HEIGHTS_MAX && read_peer_height(peer) > 0)
+            heights[count++] = read_peer_height(peer);
+    }
+    record_majority_height(&agent->guard.progress.peers, heights, count);
+    record_peer_count(&agent->witnesses, dump);
+    if (!are_own_peers_frozen(agent))
+        store_outside_peers(agent, dump, false);
+    sum_up_outside_peers(agent);
+}
+
+void witness_take_member_peers(struct agent *agent, const json_t *dump)
+{
+    store_outside_peers(agent, dump, true);
+    sum_up_outside_peers(agent);
+}
+
+static void on_peers_listed(void *owner, const struct rpc_answer *answer)
+{
+    struct agent_witnesses *all = &((struct agent *)owner)->witnesses;
+    all->count_ticket = 0;
+    if (answer->outcome == RPC_OK)
+        record_peer_count(all, answer->result);
+}
+
+void witness_poll_peer_count(struct agent *agent)
+{
+    struct agent_witnesses *all = &agent->witnesses;
+    if (!agent->guard.progress.answers) {
+        all->counted_ms = all->count_asked_ms = 0;
+        return;
+    }
+    if (all->count_ticket != 0 || is_within(all->counted_ms, COUNT_MS) ||
+        is_within(all->count_asked_ms, COUNT_MS))
+        return;
+    all->count_asked_ms = zclock_mono();
+    all->count_ticket = rpc_call(agent->rpc, "net_info", NULL, 0, on_peers_listed, agent);
+}
+
+int64_t witness_count_peers(const struct agent *agent)
+{
+    const struct agent_witnesses *all = &agent->witnesses;
+    return is_within(all->counted_ms, COUNT_FRESH_MS) ? (int64_t)all->peer_count : -1;
+}
+
+/* --- the proof --- */
+
+/* Describes `count` nodes whose latest block is `height`. If the node has that block too, they have
+ * been there for as long as the node has. */
+static struct halt_witness describe_witness(const struct agent *agent,
+                                            const struct height_report *report, uint32_t count,
+                                            uint64_t height)
+{
+    const struct guard_progress *progress = &agent->guard.progress;
+    bool is_level = height <= progress->height && progress->height_ms != 0;
+    int64_t since_ms =
+        is_level && progress->height_ms < report->since_ms ? progress->height_ms : report->since_ms;
+    if (!witness_is_fresh(report))
+        return (struct halt_witness){.count = 0};
+    return (struct halt_witness){count, height, report->heard_ms - since_ms};
+}
+
+bool witness_proves_halt(const struct agent *agent, int64_t still_ms)
+{
+    const struct agent_witnesses *all = &agent->witnesses;
+    const struct halt_facts facts = {
+        .own_height = agent->guard.progress.height,
+        .member_height = witness_is_fresh(&all->members) ? all->members.height : 0,
+        .others = describe_witness(agent, &all->others, 1, all->others.height),
+        .peers =
+            describe_witness(agent, &all->outside, all->outside_count, all->outside.height - 1),
+        .still_ms = still_ms};
+    return halt_is_proven(&facts);
+}

@@ -1,0 +1,60 @@
+/* Collects what others report of the chain's height, and tells the operator's own nodes from
+ * strangers, who alone can prove a halt (halt_is_proven() in coord/alarm.h).
+ *
+ *     chain.others, the node's peers   asked by progress.c when the node's next block is late
+ *     the group's members, their peers asked by group/watch.c
+ *
+ * A node is the operator's own if it is a member of the group, or in private_peer_ids or
+ * unconditional_peer_ids of the node's config.toml. */
+#ifndef STAGGER_NODE_GUARD_WITNESS_H
+#define STAGGER_NODE_GUARD_WITNESS_H
+
+#include "node/state/state.h"
+
+#define WITNESS_FRESH_MS 15000 /* for so long a report counts */
+
+/* --- witness.c --- */
+
+/* Updates `report` with a height that was just heard, and notes whether it has risen. */
+void witness_record_height(struct height_report *report, uint64_t height);
+bool witness_is_fresh(const struct height_report *report);
+
+/* Takes note of one of the operator's own nodes. */
+void witness_note_own_node(struct agent *agent, const char *node_id);
+/* Takes note of the own nodes that the config.toml in this home lists. */
+void witness_read_own_nodes(struct agent *agent, const char *home);
+
+/* Records the heights of the healthy nodes of chain.others, from the latest comparison. */
+void witness_take_others(struct agent *agent);
+/* Records the number and the heights of the peers in the node's answer to dump_consensus_state. */
+void witness_take_own_peers(struct agent *agent, const json_t *dump);
+/* Records the heights of the outside peers in a member's answer to dump_consensus_state. */
+void witness_take_member_peers(struct agent *agent, const json_t *dump);
+
+/* Asks the node for the number of its peers now and then. Call it each second. */
+void witness_poll_peer_count(struct agent *agent);
+/* Returns how many peers the node has, or -1 if that is not known. */
+int64_t witness_count_peers(const struct agent *agent);
+
+/* Returns whether strangers confirm that no block has come for `still_ms`. */
+bool witness_proves_halt(const struct agent *agent, int64_t still_ms);
+
+/* --- progress.c --- */
+
+/* Asks the node's peers and the nodes of chain.others for their heights, unless that was done in
+ * the last seconds. On a chain that idles they are otherwise asked only seldom. */
+void guard_ask_for_heights(struct agent *agent);
+/* Returns whether they were asked lately, so that the peers of the group's members are wanted. */
+bool guard_wants_peer_heights(const struct agent *agent);
+
+/* Returns whether the chain is proven to have halted, even if it is one that can idle. */
+bool guard_is_halt_proven(const struct agent *agent);
+
+/* Returns what guard_chain_height() does, without the word of the group's members. */
+uint64_t guard_chain_height_without_group(const struct agent *agent);
+
+/* Returns whether the version on trial was installed during a halt, shows no failure, and no one is
+ * seen beyond that halt. The lack of blocks does not count against it then. */
+bool guard_trial_awaits_chain(const struct agent *agent);
+
+#endif

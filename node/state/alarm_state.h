@@ -1,0 +1,73 @@
+/* What the last alarm (node/status/alarm.h) has seen, and what strangers report of the chain
+ * (node/guard/witness.h). All of it starts as zero, and times are from zclock_mono(). */
+#ifndef STAGGER_NODE_STATE_ALARM_STATE_H
+#define STAGGER_NODE_STATE_ALARM_STATE_H
+
+#include "coord/alarm.h"
+#include "node/rpc/reply.h"
+#include "node/state/guard_state.h"
+
+#define WITNESS_PEERS_MAX 64
+#define WITNESS_OWN_IDS_MAX 48
+
+/* A block, and when it was made by this host's clock. That can be before the host's boot. */
+struct dated_block {
+    uint64_t height;     /* 0: there is none */
+    struct instant time; /* of its header */
+    int64_t made_ms;
+};
+
+/* The node, by the alarm's own requests. */
+struct alarm_sight {
+    uint64_t ticket;
+    int64_t asked_ms;
+    bool has_asked, answers;
+    struct reply_status status; /* the latest; all zero before the first */
+    int64_t rose_ms;            /* 0: its height has not been seen to rise */
+    struct dated_block block;   /* the latest in `status` */
+    uint64_t checked_height;    /* whose signatures were read last */
+};
+
+struct agent_alarm {
+    struct alarm_sight sight;
+    struct dated_block evidence; /* the latest block with a signature; of a sentry, in sync */
+    struct dated_block latest;   /* that the node or the feed has shown */
+    int64_t pace_ms;             /* the latest that was measured; 0: none */
+    /* These are when something began or last happened; 0: it has not, or is over. */
+    int64_t started_ms, excused_ms, turn_ms, state_sync_ms, step_ms;
+    uint64_t counted_from; /* the latest block at the agent's start, or while an excuse applied */
+    uint64_t step_mark;    /* changes when an upgrade's step makes progress */
+    struct node_progress works;
+    /* These are the conclusions of the latest poll. */
+    enum alarm_answer answer;
+    bool is_silent;    /* alarm_is_node_silent() */
+    bool is_migrating; /* a new version works, and has not opened its RPC */
+};
+
+/* A peer of the node or of a member of its group that is not the operator's own. */
+struct outside_peer {
+    uint64_t id; /* a hash of its node id */
+    uint64_t height;
+    int64_t heard_ms;
+    bool is_by_member;
+};
+
+struct agent_witnesses {
+    struct height_report others;  /* the nodes of chain.others that are not the operator's own */
+    struct height_report members; /* the highest node of the group */
+    struct height_report outside; /* the majority of `peers`; they work on this height */
+    struct outside_peer peers[WITNESS_PEERS_MAX];
+    uint32_t outside_count; /* of the peers that count in `outside` */
+    uint64_t own_ids[WITNESS_OWN_IDS_MAX];
+    uint32_t own_id_count;
+    /* These are about all peers of the node itself. */
+    uint32_t peer_count;
+    int64_t counted_ms, count_asked_ms; /* 0: never */
+    uint64_t count_ticket;
+    int64_t failed_ms; /* when the node's log first showed its present failure */
+    /* The last block of the halt in which the version on trial was installed; 0: there was none.
+     * trial.json keeps it. */
+    uint64_t patched_at;
+};
+
+#endif

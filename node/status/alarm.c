@@ -1,0 +1,192 @@
+/* Gathers the excuses and the other facts for the last alarm, and keeps its answer (alarm.h). */
+#include "node/status/alarm.h"
+
+#include <string.h>
+
+#include "node/base/json_value.h"
+#include "node/guard/guard.h"
+#include "node/guard/witness.h"
+#include "node/home/places.h"
+#include "node/status/status.h"
+#include "node/upgrade/upgrade.h"
+
+#define AROUND_BLOCKS 12 /* that a turn takes in addition to its work */
+#define UNMEASURED_PACE_MS 6000
+#define PAST_BLOCKS 2 /* nodes can have stored so many blocks beyond an upgrade's height */
+
+/* Returns how long ago `at_ms` was, or ALARM_NEVER for 0. */
+static int64_t measure_age_ms(int64_t at_ms)
+{
+    return at_ms == 0 ? ALARM_NEVER : zclock_mono() - at_ms;
+}
+
+static int64_t measure_block_age_ms(const struct dated_block *block)
+{
+    return block->height == 0 ? ALARM_NEVER : zclock_mono() - block->made_ms;
+}
+
+/* Keeps in *since_ms since when `is_so` has held without a break, and returns for how long. */
+static int64_t track_duration_ms(int64_t *since_ms, bool is_so)
+{
+    if (!is_so)
+        *since_ms = 0;
+    else if (*since_ms == 0)
+        *since_ms = zclock_mono();
+    return measure_age_ms(*since_ms);
+}
+
+int64_t alarm_measure_evidence_ms(const struct agent *agent)
+{
+    return measure_block_age_ms(&agent->alarm.evidence);
+}
+
+/* --- an upgrade --- */
+
+static bool is_upgrading(const struct agent *agent)
+{
+    return agent->follow.halted || agent->life.suspended || agent->node.holder != HELD_BY_TURN;
+}
+
+/* Returns whether anyone is seen to have blocks from after the upgrade's halt. */
+static bool is_upgrade_past(const struct agent *agent, const struct halt_progress *halt)
+{
+    uint64_t best = guard_chain_height(agent);
+    if (halt->first > 0)
+        return best > halt->first + PAST_BLOCKS || halt->seen > halt->first + PAST_BLOCKS;
+    json_t *plan = upgrade_json(agent);
+    uint64_t height = (uint64_t)in_number(plan, "height");
+    json_decref(plan);
+    return height > 0 ? best > height + PAST_BLOCKS
+                      : guard_judge_chain(agent) == VERDICT_CHAIN_MOVES;
+}
+
+/* Returns whether the node, which does not answer, might be converting its data. */
+static bool might_migrate(const struct agent *agent)
+{
+    bool is_new = agent->follow.halted || agent->node.facts.is_switch_unproven ||
+                  (guard_has_previous_version(agent) && !agent->guard.trial.evidence.has_opened);
+    bool is_started = agent->node.step == STEP_NONE || agent->node.step == STEP_START;
+    return is_new && is_started && agent->runtime && !agent->guard.progress.answers &&
+           runtime_health(agent->runtime) != RUNTIME_DOWN && !agent_is_in_maintenance(agent) &&
+           !agent->node.fails && !guard_is_crashing(agent);
+}
+
+/* Returns whether the agent can see the node's processes or its data. */
+static bool can_watch_work(const struct agent *agent)
+{
+    return runtime_pid(agent->runtime) > 0 || place_home(agent->settings);
+}
+
+/* Updates whether the node is seen to migrate, for an upgrade or for a version on trial. */
+static void watch_migration(struct agent *agent)
+{
+    struct agent_alarm *alarm = &agent->alarm;
+    bool is_watched = might_migrate(agent) && can_watch_work(agent);
+    if (!is_watched)
+        alarm->works = (struct node_progress){.sampled_ms = 0};
+    alarm->is_migrating =
+        is_watched && node_progress_is_active(&alarm->works, runtime_pid(agent->runtime),
+                                              place_home(agent->settings));
+}
+
+/* Adds the facts about an upgrade in progress. A migration that cannot be watched counts as a step
+ * without progress. */
+static void add_upgrade_facts(struct agent *agent, struct alarm_facts *facts)
+{
+    struct agent_alarm *alarm = &agent->alarm;
+    if (!is_upgrading(agent)) {
+        facts->step_ms = track_duration_ms(&alarm->step_ms, false);
+        return;
+    }
+    const struct halt_progress halt = status_get_halt_progress(agent);
+    bool is_switching = agent->node.holder == HELD_BY_UPGRADE && !agent->life.suspended &&
+                        agent->node.step != STEP_NONE && !agent->node.fails;
+    uint64_t mark = (uint64_t)agent->node.step << 8 | (uint8_t)agent->node.percent;
+    mark |= (uint64_t)halt.stage << 16;
+    if (mark != alarm->step_mark)
+        alarm->step_ms = 0;
+    alarm->step_mark = mark;
+    facts->step_ms =
+        track_duration_ms(&alarm->step_ms, is_switching || halt.is_stepping ||
+                                               (might_migrate(agent) && !can_watch_work(agent)));
+    facts->is_migrating = alarm->is_migrating;
+    facts->is_upgrade_past = is_upgrade_past(agent, &halt);
+}
+
+/* --- the other facts --- */
+
+/* Returns whether the validator is known to be out of the set: by the view if that has the latest
+ * block, or else by its node. */
+static bool is_out_of_set(const struct agent *agent)
+{
+    const struct agent_alarm *alarm = &agent->alarm;
+    const struct reply_status *status = &alarm->sight.status;
+    if (agent_is_ready(agent) && view_head(agent_view(agent)).n + 1 >= alarm->latest.height)
+        return !agent_in_set(agent);
+    return alarm->sight.answers && !status->catching_up && status->voting_power == 0 &&
+           !status->head_only && memcmp(status->address, agent->self.validator, ADDRESS_SIZE) == 0;
+}
+
+static void add_turn_facts(struct agent *agent, struct alarm_facts *facts)
+{
+    const struct coord_memory *memory = agent_find_turn_memory(agent);
+    bool is_in_turn = memory && !coord_between_turns(memory->state);
+    facts->turn_ms = track_duration_ms(&agent->alarm.turn_ms, is_in_turn);
+    if (is_in_turn)
+        facts->planned_ms = memory->expected_ms + AROUND_BLOCKS * facts->pace_ms;
+}
+
+static struct alarm_facts gather_facts(struct agent *agent)
+{
+    struct agent_alarm *alarm = &agent->alarm;
+    const struct alarm_sight *sight = &alarm->sight;
+    uint64_t from =
+        alarm->evidence.height > alarm->counted_from ? alarm->evidence.height : alarm->counted_from;
+    bool is_in_state_sync = sight->answers && sight->status.catching_up && sight->block.height == 0;
+    struct alarm_facts facts = {
+        .evidence_ms = alarm_measure_evidence_ms(agent),
+        .watched_ms = track_duration_ms(&alarm->started_ms, true),
+        .excused_ms = measure_age_ms(alarm->excused_ms),
+        .block_ms = measure_block_age_ms(&alarm->latest),
+        .blocks_since = height_before(height_at(alarm->latest.height), from).n,
+        .pace_ms = alarm->pace_ms > 0 ? alarm->pace_ms : UNMEASURED_PACE_MS,
+        .idle_ms = agent_get_idle_gap_ms(agent),
+        .has_unseen_blocks = guard_chain_height(agent) > alarm->latest.height + PAST_BLOCKS,
+        .is_halt_proven = guard_is_halt_proven(agent),
+        .is_sentry = alarm_watches_sentry(agent),
+        .is_out_of_set = is_out_of_set(agent),
+        .rose_ms = measure_age_ms(sight->rose_ms),
+        .state_sync_ms = track_duration_ms(&alarm->state_sync_ms, is_in_state_sync)};
+    add_turn_facts(agent, &facts);
+    add_upgrade_facts(agent, &facts);
+    return facts;
+}
+
+void alarm_poll(struct agent *agent)
+{
+    struct agent_alarm *alarm = &agent->alarm;
+    int64_t pace_ms = agent_block_ms(agent);
+    if (pace_ms > 0)
+        alarm->pace_ms = pace_ms;
+    if (alarm->counted_from == 0)
+        alarm->counted_from = alarm->latest.height;
+    alarm_ask_node(agent);
+    watch_migration(agent);
+    const struct alarm_facts facts = gather_facts(agent);
+    enum alarm_answer answer = alarm_decide(&facts);
+    agent->log.urgent += answer == ALARM_RINGS && alarm->answer != ALARM_RINGS;
+    alarm->answer = answer;
+    alarm->is_silent = alarm_is_node_silent(&facts);
+    if (alarm_is_excuse(answer) && answer != ALARM_CATCHING_UP) { /* which has had its minute */
+        alarm->excused_ms = zclock_mono();
+        alarm->counted_from = alarm->latest.height;
+    }
+}
+
+json_t *alarm_build_json(const struct agent *agent)
+{
+    int64_t age_ms = alarm_measure_evidence_ms(agent);
+    return json_pack("{s:s, s:o?, s:b}", "code", alarm_get_code(agent->alarm.answer), "age_ms",
+                     age_ms == ALARM_NEVER ? NULL : json_integer(age_ms), "silent",
+                     agent->alarm.is_silent);
+}

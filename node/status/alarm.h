@@ -1,0 +1,37 @@
+/* Gathers the facts for the last alarm, whose rule is alarm_decide() in coord/alarm.h.
+ *
+ *     the feed's blocks, while it works --+
+ *     own requests to the node -----------+--> evidence --> alarm_poll() --> concern_alarm.c
+ *     turn, upgrade, strangers --------------> excuses ---^
+ *
+ * Other parts can only give evidence or an excuse. If the feed, the journal or the core fails, the
+ * alarm asks the node itself, and rings if that shows nothing either. Its state is agent->alarm. */
+#ifndef STAGGER_NODE_STATUS_ALARM_H
+#define STAGGER_NODE_STATUS_ALARM_H
+
+#include "node/state/state.h"
+
+/* --- alarm_evidence.c --- */
+
+/* Takes in the latest block of the feed's view. `is_new` means that it was seen to arrive. */
+void alarm_take_block(struct agent *agent, const struct view *view, bool is_new);
+
+/* Asks the node for its latest block and that block's signatures, unless the feed works and the
+ * evidence is fresh. */
+void alarm_ask_node(struct agent *agent);
+
+/* Returns whether the evidence is that of being in sync, and not a signature. */
+bool alarm_watches_sentry(const struct agent *agent);
+
+/* --- alarm.c --- */
+
+/* Decides whether the alarm rings, and stores that in agent->alarm. Call it each second. */
+void alarm_poll(struct agent *agent);
+
+/* Returns how old the latest evidence is, or ALARM_NEVER. */
+int64_t alarm_measure_evidence_ms(const struct agent *agent);
+
+/* Returns the key `evidence` of the status (JSON.md). */
+json_t *alarm_build_json(const struct agent *agent);
+
+#endif

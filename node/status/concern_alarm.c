@@ -1,0 +1,154 @@
+/* Raises the last alarm (alarm.h) if no other concern explains why the evidence is overdue, and
+ * adds the distance to jail to the one that does. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "node/guard/guard.h"
+#include "node/guard/witness.h"
+#include "node/status/alarm.h"
+#include "node/status/concern.h"
+#include "node/status/status.h"
+
+#define JAIL_TEXT_MAX 100
+
+/* Returns whether the concern says that this node or validator does not work, or why. */
+static bool explains_silence(const struct agent *agent, const struct concern *concern)
+{
+    switch (concern->kind) {
+    case MESSAGE_NODE:
+        return strcmp(concern->about, "journal") != 0;
+    case MESSAGE_AWAY:
+    case MESSAGE_SIGNING:
+    case MESSAGE_FAILED:
+    case MESSAGE_HALTED:
+    case MESSAGE_DIGEST:
+        return true;
+    case MESSAGE_UNREADY:
+        return agent->follow.halted;
+    default:
+        return false;
+    }
+}
+
+static struct concern *find_critical_cause(const struct agent *agent, struct concerns *all)
+{
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].level == MESSAGE_CRITICAL && explains_silence(agent, &all->list[i]))
+            return &all->list[i];
+    return NULL;
+}
+
+/* Returns the time until the chain jails the validator, or makes it inactive; INT64_MAX if it does
+ * not, or that is not known. A stuck node's count of missed blocks is as old as its evidence. */
+static int64_t estimate_time_to_jail_ms(const struct agent *agent)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    int64_t silent_ms = alarm_measure_evidence_ms(agent), left = agent_misses_left(agent);
+    int64_t pace_ms = agent->alarm.pace_ms > 0 ? agent->alarm.pace_ms : agent_pace_ms(agent);
+    uint64_t in_a_row = facts->properties.max_mischance + facts->properties.mischance_confidence;
+    if (silent_ms == ALARM_NEVER)
+        silent_ms = zclock_mono() - agent->alarm.started_ms;
+    if (!settings_watches_only(agent->settings))
+        left = facts->properties_at.known && in_a_row > 0 ? (int64_t)in_a_row : -1;
+    else if ((uint64_t)facts->self_at.height > agent->alarm.evidence.height)
+        silent_ms -= (facts->self_at.height - (int64_t)agent->alarm.evidence.height) * pace_ms;
+    if (left < 0 || left > INT32_MAX || agent_is_follower(agent))
+        return INT64_MAX;
+    int64_t left_ms = left * pace_ms - (silent_ms > 0 ? silent_ms : 0);
+    return left_ms > 0 ? left_ms : 0;
+}
+
+/* Writes the clause about jail with its separator, or "" if there is no such risk. */
+static const char *describe_jail(const struct agent *agent, char text[JAIL_TEXT_MAX])
+{
+    int64_t left_ms = estimate_time_to_jail_ms(agent);
+    const char *deed = settings_watches_only(agent->settings) ? "jails" : "deactivates";
+    char left[INPUT_DURATION_MAX];
+    *text = '\0';
+    if (left_ms == 0)
+        snprintf(text, JAIL_TEXT_MAX, "; a chain that continues %s the validator by now", deed);
+    else if (left_ms < INT64_MAX)
+        snprintf(text, JAIL_TEXT_MAX, "; a chain that continues %s the validator in about %s", deed,
+                 concern_format_duration(left_ms, left));
+    return text;
+}
+
+/* Describes the node as the alarm's own requests show it, and what to do about it. */
+static struct advice advise_on_silent_node(const struct agent *agent)
+{
+    const struct alarm_sight *sight = &agent->alarm.sight;
+    const struct advice log = remedy_advise_log(agent->settings);
+    uint64_t own = sight->block.height, head = guard_chain_height(agent);
+    bool is_busy =
+        agent->alarm.is_migrating ||
+        (sight->answers && own + CONCERN_BEHIND_BLOCKS < head && guard_is_node_rising(agent));
+    const struct advice mend =
+        is_busy ? (struct advice){.text = ""} : advise_on_no_signature(agent);
+    struct advice advice = {.remedy = shell_has_command(&mend.remedy) ? mend.remedy : log.remedy};
+    char state[160], peers[STATUS_PEERS_MAX];
+    if (!sight->answers)
+        snprintf(state, sizeof state, "does not answer%s",
+                 agent->alarm.is_migrating ? ", and is busy, as in a migration" : "");
+    else if (head > own + 1)
+        snprintf(state, sizeof state, "is at block %" PRIu64 ", and others are at %" PRIu64, own,
+                 head);
+    else if (guard_is_node_stalled(agent))
+        snprintf(state, sizeof state,
+                 "stays at block %" PRIu64
+                 ", and the agent cannot tell whether it is stuck or the chain has halted",
+                 own);
+    else
+        snprintf(state, sizeof state, "is at block %" PRIu64, own);
+    text_fit(advice.text, sizeof advice.text, "its node %s%s; %s%s%s", state,
+             status_describe_peers(agent, peers), mend.text, *mend.text ? "; " : "", log.text);
+    return advice;
+}
+
+/* Removes a less urgent concern of this case, or the last one if the list is full. */
+static void make_room_for_case(struct concerns *all, enum message_kind kind, const char *about)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < all->count && kept < CONCERNS_MAX - 1; i++)
+        if (all->list[i].kind != kind || !message_is_same_case(all->list[i].about, about))
+            all->list[kept++] = all->list[i];
+    all->count = kept;
+}
+
+static void report_overdue_evidence(const struct agent *agent, struct concerns *all)
+{
+    bool is_sentry = alarm_watches_sentry(agent);
+    enum message_kind kind = is_sentry ? MESSAGE_NODE : MESSAGE_SIGNING;
+    const char *about = is_sentry ? "down!" : "!";
+    const struct advice why = advise_on_silent_node(agent);
+    int64_t silent_ms = alarm_measure_evidence_ms(agent);
+    char took[INPUT_DURATION_MAX], jail[JAIL_TEXT_MAX];
+    if (silent_ms == ALARM_NEVER)
+        silent_ms = zclock_mono() - agent->alarm.started_ms;
+    make_room_for_case(all, kind, about);
+    concern_set_remedy(agent,
+                       concern_add(all, kind, MESSAGE_CRITICAL, about, agent_now().ms - silent_ms,
+                                   "nothing has shown for %s that %s: %s%s",
+                                   concern_format_duration(silent_ms, took),
+                                   is_sentry ? "this node is in sync" : "this validator signs",
+                                   why.text, describe_jail(agent, jail)),
+                       why.remedy);
+}
+
+void concerns_check_alarm(const struct agent *agent, struct concerns *all)
+{
+    const struct agent_alarm *alarm = &agent->alarm;
+    struct concern *cause = find_critical_cause(agent, all);
+    bool rings = alarm->answer == ALARM_RINGS;
+    char jail[JAIL_TEXT_MAX];
+    if (alarm->answer == ALARM_RECENT && !alarm->is_silent && !agent_is_ready(agent))
+        concern_mark_known(all, MESSAGE_SIGNING, true); /* no other check can end it then */
+    if (!cause && rings)
+        report_overdue_evidence(agent, all);
+    if (!cause || !alarm->is_silent || alarm_is_excuse(alarm->answer))
+        return;
+    size_t used = strlen(cause->text);
+    if (!strstr(cause->text, "jail"))
+        snprintf(cause->text + used, sizeof cause->text - used, "%s", describe_jail(agent, jail));
+    if (rings)
+        cause->settle_ms = 0;
+}
