@@ -434,3 +434,25 @@ class Earlier(Node):
         self.put(DROPIN, self.DROPIN + "ExecStartPre=+/srv/node/x\n")
         self.put("etc/polkit-1/localauthority/50-local.d/50-stagger.pkla", "Action=org.freedesktop.systemd1.manage-units;\n")
         self.assertRegex(self.check_config(), "(?s)remove the line ExecStartPre=.*amounts to root")
+
+
+@needs_root
+class NodeUser(Node):
+    def test_only_a_unit_that_runs_the_node_itself_as_root_makes_it_root(self):
+        as_root = PLAIN_UNIT.replace("User=dcl\n", "")
+        for unit, is_root in ((PLAIN_UNIT, False), (as_root, True), (as_root.replace("ExecStart=", "ExecStart=/usr/bin/sudo -u dcl "), False)):
+            with self.subTest(unit):
+                self.forget_setup()
+                self.put("etc/systemd/system/noded.service", unit)
+                self.run_setup("--node-home", f"/{HOME}")
+                self.assertEqual(bool(re.search(r"(?m)^user *= root", (self.root / CONF).read_text())), is_root)
+
+    def test_tightening_leaves_a_users_fragment_readable_for_that_user(self):
+        self.put("etc/systemd/system/noded.service", PLAIN_UNIT)
+        self.run_setup()
+        fragment = "etc/stagger/conf.d/more.conf"
+        self.put(fragment, "[process]\nbackups = 3\n", 0o600)
+        self.give(fragment)
+        self.run_setup("--tighten")
+        about = (self.root / fragment).stat()
+        self.assertEqual((about.st_uid, about.st_gid, about.st_mode & 0o777), (0, NODE, 0o640))
