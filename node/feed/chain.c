@@ -83,12 +83,7 @@ static bool results_bound(const struct slot *before, const struct slot *slot, st
     if (r->count != before->block.tx_count)
         return fault_set(fault, "txs_results: %u of %u transactions", r->count,
                          before->block.tx_count);
-    struct tx_result *bound = feed_room(NULL, r->count ? r->count : 1, sizeof *bound);
-    for (uint32_t i = 0; i < r->count; i++)
-        bound[i] = r->results[i].bound;
-    bool ok = header_check_results(&slot->header, bound, r->count, fault);
-    free(bound);
-    return ok;
+    return header_check_results_hash(&slot->header, &before->results_hash, fault);
 }
 
 /* Results of h-1 by header h. A block without transactions has an empty list of results, which is bound as well. */

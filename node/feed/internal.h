@@ -151,7 +151,8 @@ struct slot {
     struct reply_block block;
     struct deed *deeds; /* of its transactions, until the short form is made */
     uint32_t deed_count;
-    struct reply_results results;
+    struct reply_results results; /* without their data and logs */
+    struct hash results_hash;
     struct set_ask next; /* V(height + 1) */
 };
 

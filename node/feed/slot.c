@@ -167,6 +167,7 @@ static void settle(struct feed *feed, struct slot *slot)
     slot->here = true;
     if (slot->full)
         feed_facts_txs(feed, slot);
+    reply_block_free_txs(&slot->block); /* many blocks can wait, of 21 MB each */
     if (slot->height == feed->first.n)
         want_first_set(feed, slot);
     want_set(feed, slot);
@@ -286,6 +287,26 @@ void feed_take_headers(struct feed *feed, const struct call *call, struct reply_
     }
 }
 
+/* Keeps the hash of a slot's results and their codes, and frees the rest: they wait unchecked for the
+ * next header, and can be large. */
+static void condense_results(struct slot *slot)
+{
+    struct reply_results *results = &slot->results;
+    if (results->count != slot->block.tx_count) { /* they will be refused for that */
+        const struct reply_results counted = {.height = results->height, .count = results->count};
+        reply_results_destroy(results);
+        *results = counted;
+        return;
+    }
+    struct tx_result *bound = feed_room(NULL, results->count ? results->count : 1, sizeof *bound);
+    for (uint32_t i = 0; i < results->count; i++)
+        bound[i] = results->results[i].bound;
+    slot->results_hash = (struct hash){0};
+    results_hash(bound, results->count, slot->results_hash.bytes);
+    free(bound);
+    reply_results_free_bytes(results);
+}
+
 void feed_take_results(struct feed *feed, const struct call *call, struct reply_results *results)
 {
     struct slot *slot = feed_slot(feed, call->height);
@@ -294,6 +315,7 @@ void feed_take_results(struct feed *feed, const struct call *call, struct reply_
     slot->results_from = call->endpoint;
     slot->results = *results;
     *results = (struct reply_results){.count = 0};
+    condense_results(slot);
     slot->results_here = true;
     feed->blind = false;
 }
