@@ -37,6 +37,11 @@ static bool can_hear_others(const struct agent *agent)
            (agent->core.peers.known && agent->gossip && gossip_stats(agent->gossip).bound > 0);
 }
 
+static bool has_witnesses(const struct agent *agent)
+{
+    return can_hear_others(agent) || witness_count_peers(agent) > 0;
+}
+
 /* Returns the validator's moniker, or else the start of its address, written to `text`. */
 static const char *get_validator_name(const struct agent *agent, uint32_t validator, char text[80])
 {
@@ -112,7 +117,7 @@ static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct
                 "host's network, and its node: %s, which costs nothing now; if that does not "
                 "help, the chain has stopped: keep this node running, and "
                 "contact the other operators. Other people's nodes in chain.others would show which it is%s%s",
-                head, can_hear_others(agent) ? "" : ", and no other node answers", peers,
+                head, has_witnesses(agent) ? "" : ", and no other node answers", peers,
                 restart.text, *sums ? "; by the votes that it has seen, " : "", sums),
             restart.remedy);
 }
@@ -140,8 +145,7 @@ static int64_t measure_silence_ms(const struct agent *agent)
  * confirm a halt. */
 static bool awaits_witnesses(const struct agent *agent)
 {
-    bool has_witnesses = can_hear_others(agent) || witness_count_peers(agent) > 0;
-    return has_witnesses && !guard_is_halt_proven(agent) && !guard_is_node_stalled(agent) &&
+    return has_witnesses(agent) && !guard_is_halt_proven(agent) && !guard_is_node_stalled(agent) &&
            find_height_ahead(agent, view_head(agent_view(agent)).n) == 0;
 }
 
