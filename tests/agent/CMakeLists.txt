@@ -23,6 +23,7 @@ stagger_pytest(test_watch_real long 300 test_watch_real.py)
 stagger_pytest(test_roll_call_agent long 600 test_roll_call_agent.py)
 stagger_pytest(test_notify_agent devnet 600 test_notify_agent.py)
 stagger_pytest(test_status_advice devnet 600 test_status_advice.py)
+stagger_pytest(test_last_alarm long 600 test_last_alarm.py)
 stagger_pytest(test_control_cli devnet 600 test_control_cli.py)
 
 # --- hosts, operators' mistakes, agents that are stopped and started, nodes that refuse ---

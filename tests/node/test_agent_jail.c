@@ -159,6 +159,25 @@ static void a_version_on_a_slow_chain_gets_blocks_to_sign(void **state)
     }
 }
 
+static void a_patch_in_a_halt_waits_while_no_one_is_ahead(void **state)
+{
+    (void)state;
+    struct verdict_account account = {.budget = VERDICT_NO_BUDGET};
+    struct verdict_evidence evidence = {.run = 0};
+    struct verdict_sight sight = {.now = {1},
+                                  .limit_ms = 10 * MINUTE_MS,
+                                  .chain = VERDICT_CHAIN_UNKNOWN,
+                                  .answers = true,
+                                  .height = 60,
+                                  .is_in_set = true,
+                                  .awaits_chain = true};
+    for (; sight.now.ms < 60 * MINUTE_MS; sight.now.ms += MINUTE_MS)
+        assert_int_equal(verdict_judge(&account, &evidence, &sight), VERDICT_OPEN);
+    sight.awaits_chain = false;
+    sight.now.ms += sight.limit_ms;
+    assert_int_equal(verdict_judge(&account, &evidence, &sight), VERDICT_NO_PROGRESS);
+}
+
 static void a_maintenance_close_to_jail_is_critical(void **state)
 {
     (void)state;
@@ -313,6 +332,7 @@ int main(void)
         TEST(an_earlier_jail_renews_nothing),
         TEST(jail_leaves_a_waived_budget_waived),
         TEST(a_version_on_a_slow_chain_gets_blocks_to_sign),
+        TEST(a_patch_in_a_halt_waits_while_no_one_is_ahead),
         TEST(a_further_version_inherits_unseen_blocks_only_before_jail),
         TEST(a_maintenance_close_to_jail_is_critical),
         TEST(a_validator_that_signs_close_to_jail_is_calm),
