@@ -10,7 +10,7 @@
 #include "node/base/shell.h"
 #include "node/command/commands.h"
 #include "node/command/setup.h"
-#include "node/home/owner.h"
+#include "node/home/node_user.h"
 #include "node/settings/limits.h"
 #include "node/setup/access.h"
 #include "node/setup/instances.h"

@@ -5,6 +5,7 @@
 #include "node/home/node_user.h"
 
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -164,40 +165,41 @@ static bool is_closed_by_root(const char *folder, const char *name, int needed, 
     return !disk_allows(path, S_ISDIR(about.st_mode) ? R_OK | W_OK | X_OK : needed);
 }
 
-/* Finds such an entry in a folder of the data, down to `depth` levels below it. A database writes to the files of `written`, and
- * to its journal; the others it only reads. */
-static bool find_closed_entry(const char *folder, int depth, char path[PATH_MAX])
+/* Finds such an entry in a database or the WAL. Their locks and journals are written to; the other files are only read. */
+static bool find_closed_file(const char *folder, char path[PATH_MAX])
 {
     static const char *const written[] = {"LOCK", "LOG", "wal"};
-    char inner[PATH_MAX];
     for (size_t i = 0; i < sizeof written / sizeof *written; i++)
         if (is_closed_by_root(folder, written[i], R_OK | W_OK, path))
             return true;
     DIR *LISTED list = opendir(folder);
     const char *name;
-    for (int i = 0; i < ENTRIES_MAX && (name = disk_next(list)) != NULL; i++) {
-        if (*name == '.')
-            continue;
+    for (int i = 0; i < ENTRIES_MAX && (name = disk_next(list)) != NULL; i++)
         if (is_closed_by_root(folder, name, strstr(name, ".log") ? R_OK | W_OK : R_OK, path))
             return true;
-        memcpy(inner, path, sizeof inner);
-        if (depth > 0 && find_closed_entry(inner, depth - 1, path))
-            return true;
-    }
     return false;
 }
 
-/* Finds a file or folder of root's that keeps the node from starting as the present user. */
+/* Finds a file or folder of root's that keeps the node from starting as the present user. Whatever else root has left in the data
+ * does not count, or it would hide why a node has really exited. */
 static bool find_roots_data(const char *home, char path[PATH_MAX])
 {
-    static const char *const needed[] = {"data", "config/priv_validator_key.json",
-                                         "config/node_key.json"};
-    char data[PATH_MAX];
+    static const char *const needed[] = {"data", "data/priv_validator_state.json",
+                                         "config/priv_validator_key.json", "config/node_key.json"};
+    char data[PATH_MAX], folder[PATH_MAX];
     for (size_t i = 0; i < sizeof needed / sizeof *needed; i++)
         if (is_closed_by_root(home, needed[i], R_OK, path))
             return true;
-    snprintf(data, sizeof data, "%.4000s/data", home);
-    return find_closed_entry(data, 1, path);
+    snprintf(data, sizeof data, "%.3000s/data", home);
+    DIR *LISTED list = opendir(data);
+    for (const char *name; (name = disk_next(list)) != NULL;) {
+        if (fnmatch("*.db", name, 0) != 0 && strcmp(name, "cs.wal") != 0)
+            continue;
+        snprintf(folder, sizeof folder, "%.3100s/%s", data, name);
+        if (is_closed_by_root(data, name, R_OK | W_OK, path) || find_closed_file(folder, path))
+            return true;
+    }
+    return false;
 }
 
 bool home_explain_roots_data(const struct settings *settings, struct fault *why,
@@ -216,12 +218,10 @@ bool home_explain_roots_data(const struct settings *settings, struct fault *why,
         place_is_within(real, home))
         *remedy = SHELL_LINE("chown", "-hR", number, home);
     bool has_remedy = shell_has_command(remedy);
-    (void)fault_set(why, "%.60s is root's, and closed to the user %.32s: %s%s%.150s%s",
-                    path + strlen(home) + 1, rights_name_user(user),
-                    rights_can_be_root()
-                        ? "set process.user = root if the node runs as root, or else "
-                        : "run the agent as root with process.user = root, or else ",
-                    has_remedy ? "`" : "give it to that user", shell_write_line(remedy, line),
-                    has_remedy ? "`" : "");
+    (void)fault_set(
+        why,
+        "%.60s is root's, and closed to the user %.32s: set process.user = root if the node and its agent are to run as root, or else %s%.150s%s",
+        path + strlen(home) + 1, rights_name_user(user), has_remedy ? "`" : "give it to that user",
+        shell_write_line(remedy, line), has_remedy ? "`" : "");
     return true;
 }

@@ -9,9 +9,6 @@
  * root for NULL. */
 struct rights_owner home_find_owner(const char *home);
 
-/* Returns whether a process of root's is the node of this home right now, though a different user owns the home. */
-bool home_has_root_node(const char *home);
-
 /* Gives the user the folders below `folder` that root has made there, with their contents, such as what a container has written. It
  * follows no link and enters no mount. A file of root's in one of the user's own folders stays root's, since the user can have moved
  * it there. */

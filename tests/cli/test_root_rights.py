@@ -365,6 +365,7 @@ class RootsUsualWork(Case):
         give(self.home / "data", 0)
         self.write_config(agent=self.private / "agent", more="user = root\n")
         self.check_backup_and_restore(self.home)
+        self.assertIn("the node runs as root", self.expect_success("run", "--check-config"))
 
     def test_a_volume_below_a_closed_folder_is_backed_up(self):
         self.make_users_home()

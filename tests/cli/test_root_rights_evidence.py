@@ -8,9 +8,21 @@ import re
 import shlex
 import shutil
 import subprocess
+import time
 
 from tests.cli import test_root_rights
-from tests.cli.test_root_rights import BACKUP, PROGRAM, SECRET, STATE, USER, Case, describe, give, write
+from tests.cli.test_root_rights import (
+    BACKUP,
+    PROGRAM,
+    SECONDS_MAX,
+    SECRET,
+    STATE,
+    USER,
+    Case,
+    describe,
+    give,
+    write,
+)
 
 OTHER, THIRD = USER + 1, USER + 2
 WITHOUT_SETUID = ["setpriv", "--bounding-set=-setuid,-setgid"]
@@ -40,7 +52,8 @@ class Host(Case):
 
         write(self.folder / words[0], "echo; read -r line\n")
         process = subprocess.Popen(["noded", *map(str, words)], executable="/bin/sh", user=user, group=user, extra_groups=[], cwd=self.folder,
-                                   preexec_fn=take_lock if lock else None, close_fds=False, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+                                   preexec_fn=take_lock if lock else None,  # noqa: PLW1509 - the test has no threads
+                                   close_fds=False, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.addCleanup(self.end_process, process)
         self.assertEqual(process.stdout.readline(), b"\n")
         return process
@@ -116,6 +129,16 @@ class NodeUser(Host):
         self.expect_success("backup", "make", "data-backup-as-root", "--process-user", "root")
         self.type_advice(output, "chown")
         self.expect_success("backup", "make")
+
+    def test_status_names_the_setting_if_the_node_cannot_open_its_data(self):
+        write(self.home / "data/application.db/LOG", "")
+        agent = self.start(["run"])
+        self.addCleanup(self.end_process, agent)
+        deadline = time.monotonic() + SECONDS_MAX
+        while "process.user = root" not in (output := " ".join(self.run_stagger("status")[1].split())):
+            self.assertLess(time.monotonic(), deadline, output)
+            time.sleep(0.2)
+        self.assertIn("data/application.db/LOG is root's", output)
 
     def test_the_agent_is_root_in_a_users_folder_only_if_root_has_written_its_lock(self):
         self.write_config(more=f"[notify]\ncommand = {self.folder}/noded\n")
