@@ -43,7 +43,7 @@ struct rpc_transfer {
     char *body;
     size_t size, room, received, headers_size;
     struct sieve sieve; /* if its limit is not 0 */
-    bool is_direct;
+    bool is_direct, was_delayed;
     struct fault refusal;              /* why the body is not wanted; "": it is */
     struct rpc_transfer *next_waiting; /* for the seat */
     char curl_error[CURL_ERROR_SIZE];
@@ -88,6 +88,7 @@ static bool take_seat(struct rpc_transfer *transfer)
     struct rpc_transfer *holder = seat->holder;
     if (holder != NULL && transfer->is_direct && !holder->is_direct) {
         (void)fault_set(&holder->refusal, "its large reply had to make way for the node's own");
+        holder->was_delayed = true;
         rpc_http_free_body(holder);
         holder = NULL;
     }
@@ -101,6 +102,7 @@ static bool take_seat(struct rpc_transfer *transfer)
             return false;
     for (place = &seat->waiting; *place != NULL && ((*place)->is_direct || !transfer->is_direct);)
         place = &(*place)->next_waiting;
+    transfer->was_delayed = true;
     transfer->next_waiting = *place;
     *place = transfer;
     return false;
@@ -185,8 +187,10 @@ static size_t on_body(char *bytes, size_t one, size_t size, void *argument)
         return CURL_WRITEFUNC_ERROR;
     if (transfer->size + size > compute_share(transfer->http) && !take_seat(transfer))
         return CURL_WRITEFUNC_PAUSE;
-    if (!keep_bytes(transfer, bytes, size))
+    if (!keep_bytes(transfer, bytes, size)) {
+        transfer->was_delayed = false; /* that is not why it fails */
         rpc_http_free_body(transfer);
+    }
     return size;
 }
 
@@ -312,6 +316,7 @@ static void finish(struct rpc_http *http, CURL *easy, CURLcode code)
     curl_off_t sent_us = 0; /* when the request could be */
     (void)curl_easy_getinfo(easy, CURLINFO_PRETRANSFER_TIME_T, &sent_us);
     answer.unreached = answer.status == 0 && sent_us == 0;
+    answer.was_delayed = answer.status == 0 && transfer->was_delayed;
     learn_names(http, easy, code);
     answer.error = answer.status != 0 ? "" : explain(transfer, code, text);
     detach(http, transfer);
@@ -519,6 +524,7 @@ struct rpc_transfer *rpc_http_send(struct rpc_http *http, const struct rpc_http_
     transfer->part = request->part;
     transfer->leaves = request->leaves;
     transfer->is_direct = request->is_direct;
+    transfer->was_delayed = false;
     transfer->sieve = (struct sieve){.memory = 0};
     if (request->limit != NULL)
         transfer->sieve.limit = *request->limit;

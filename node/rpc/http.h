@@ -40,6 +40,8 @@ struct rpc_http_answer {
     int64_t retry_after_s; /* what the reply's Retry-After asks for, at most a day; 0: nothing */
     int64_t date_s;        /* the reply's Date, in Unix time; 0: it has none */
     bool refused;          /* status 0: nothing listens on the port */
+    bool
+        was_delayed; /* status 0: it has waited for the seat or lost it, so the server might be well */
 };
 
 /* The transfer is over and no longer the caller's. */

@@ -26,6 +26,7 @@
 #define LARGE_BLOCK_MEMORY (3 * REPLY_MAX + RPC_MEMORY_USUAL)
 #define TRIM_BYTES                                                                                 \
     ((size_t)256 << 10) /* after a larger reply, its memory goes back to the system */
+#define DELAYS_MAX 8    /* tries of one call that other large replies can spoil */
 #define REST_FIRST_MS 1000
 #define REST_MAX_MS 60000
 /* How long a stand-in for /status is asked first: a node that has just started tells it in a moment. */
@@ -65,6 +66,7 @@ struct call {
     uint32_t later;    /* likewise: of these, who said "later" */
     int64_t until_ms;  /* how long it waits for them, 0: nobody said so */
     int64_t sent_us;   /* zclock_usecs() of its latest try */
+    uint32_t delays;   /* tries that did not count */
     uint32_t kind;     /* for the pace */
     bool is_urgent;    /* a transaction, which waits for no pace */
     rpc_done *done;
@@ -518,7 +520,10 @@ static void on_answer(void *owner, void *subject, const struct rpc_http_answer *
     if (fault.text[0] != '\0' && (call->head == 0 || call->error[0] == '\0'))
         (void)snprintf(call->error, sizeof call->error, "%s: %s: %s", endpoint->url.shown,
                        call->method, fault.text);
-    if (verdict != ANSWERED) {
+    if (reply->was_delayed && call->delays++ < DELAYS_MAX) {
+        call->tried &= ~(1u << call->endpoint);
+        call->place = zlistx_add_start(rpc->waiting, call);
+    } else if (verdict != ANSWERED) {
         if (verdict == LATER)
             put_off(rpc, call, reply);
         try_next(rpc, call, reply);

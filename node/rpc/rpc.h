@@ -32,7 +32,8 @@
  * I1 A reply is cut off while it arrives beyond reply_max bytes, or as soon as it would take more memory than its kind can (kinds.c,
  *    which also names the parts that arrive empty). Only one large reply is held at a time (http.h). It nests at most RPC_DEPTH_MAX deep,
  *    has no name twice in an object, nothing behind it.
- * I2 A try ends within its time-out, with up to 3 seconds of it for connecting (name, TCP, TLS).
+ * I2 A try ends within its time-out, with up to 3 seconds of it for connecting (name, TCP, TLS). One that fails after it has
+ *    waited for other large replies is repeated, and is not held against its endpoint.
  * I3 https checks the peer's certificate against ca_file or the system's; redirects are not followed, proxies,
  *    cookies and .netrc not used; users and passwords of URLs go to their endpoint and are never shown.
  *

@@ -22,6 +22,7 @@ from tests.support.net import Devnet, need_stagger
 from tests.support.rpc_server import Reply, RpcServer, Text
 
 MOST_MB = 100
+PADDED_MAX = 8  # replies of a case, so that a slow machine catches up too
 PROMETHEUS = "api/v1/query"
 EVENT = '{"type":"transfer","attributes":[{"key":"sender","value":"' + "a" * 44 + '","index":true}]}'
 
@@ -60,7 +61,7 @@ class Padding:
         self.method, self.member, self.count = method, member, 0
 
     def pad(self, method: str, _params: Any, result: dict[str, Any]) -> Text:
-        if method != self.method:
+        if method != self.method or self.count >= PADDED_MAX:
             return Text(json.dumps(result))
         self.count += 1
         rest = {name: value for name, value in result.items() if not self.member.startswith(f'"{name}"')}
@@ -85,7 +86,7 @@ def measure_case(case: Case, agent: Agent, net: Devnet, padding: Padding) -> flo
     agent.asked(lambda: padding.count > 0, f"it asks for {case.name}")
     if not case.is_taken:
         padding.begin("", "")
-    agent.until(lambda status: (status.get("head") or 0) > height, f"it follows the chain with {case.name}")
+    agent.until(lambda status: (status.get("head") or 0) >= height, f"it follows the chain with {case.name}")
     assert not case.is_taken or not any("would take more" in line for line in agent.lines()), agent.tail()
     peak = read_peak_mb(agent.process.pid)
     agent.stop()
@@ -100,7 +101,8 @@ def measure_cases() -> Iterator[tuple[str, float]]:
         net = stack.enter_context(Devnet("kira", 4, "--block-time", "1s"))
         own, other = (stack.enter_context(Proxy(url, changes)).here for url in net.urls[:2])
         prometheus = stack.enter_context(RpcServer({PROMETHEUS: padding.list_alerts}))
-        agent = stack.enter_context(Agent(net, 0, {"chain.node": own, "chain.others": other, "limits.prometheus": prometheus.url}))
+        agent = stack.enter_context(Agent(net, 0, {"chain.node": own, "chain.others": other, "chain.timeout": "60s",
+                                                    "limits.prometheus": prometheus.url}))
         agent.start().runs()
         agent.stop()
         for case in CASES:

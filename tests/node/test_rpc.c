@@ -396,6 +396,20 @@ static void test_large_replies_take_turns(void **state)
     client_close(&client);
 }
 
+/* The first reply is large and never ends. The second one runs out of time while it waits, and is asked for again. */
+static void test_a_delayed_reply_is_not_a_failure(void **state)
+{
+    struct client client;
+    (void)state;
+    client_open_usual(&client);
+    (void)rpc_call(client.rpc, "huge_then_silent", NULL, 1, count_large_answer, &client);
+    (void)rpc_call(client.rpc, "huge_later", NULL, 1, count_large_answer, &client);
+    client.left = 2;
+    rpc_wait(client.loop, &client.done);
+    assert_int_equal(client.answers, 1);
+    client_close(&client);
+}
+
 /* --- cancelling, calling on, giving up --- */
 
 static void test_cancel(void **state)
@@ -627,6 +641,7 @@ int main(void)
         cmocka_unit_test(test_tls),
         cmocka_unit_test(test_suspicion),
         cmocka_unit_test(test_large_replies_take_turns),
+        cmocka_unit_test(test_a_delayed_reply_is_not_a_failure),
     };
     zsys_handler_set(NULL);
     return cmocka_run_group_tests(tests, start_servers, stop_servers);

@@ -374,6 +374,8 @@ def tricks(number, server):
         "wild_length": raw(good, length="-5", close=True),
         "close": raw(good, close=True),
         "huge": lambda params: Reply(envelope(b'"' + b"h" * whole(params, "size", 3 << 20) + b'"')),
+        "huge_then_silent": raw(envelope(b'"' + b"h" * 600_000 + b'"'), drip=(500_000, 60)),
+        "huge_later": raw(envelope(b'"' + b"h" * 600_000 + b'"'), delay_s=0.3),
         "huge_chunked": lambda params: Reply(
             envelope(b'"' + b"h" * whole(params, "size", 3 << 20) + b'"'), chunked=True),
         "many_headers": raw(good, headers=tuple((f"X-{i}", "y" * 1000) for i in range(300))),
