@@ -12,6 +12,7 @@
 #define NAME "failure.json"
 #define READ_MS 5000
 #define IDLE_MS 10000
+#define SEEN_LATE_MS 5000 /* by which the agent can see a block after the node has logged it */
 #define CRASHING_EXITS 2
 
 /* Keeps and saves `found` as the cause of the node's failure, if its kind outranks that of the
@@ -156,7 +157,7 @@ static void on_app_info(void *owner, const struct rpc_answer *answer)
 /* --- each second --- */
 
 /* Forgets the cause of a failure when the node shows a new block, and moves the start of the log
- * search to where the log ended at the block before. A line about the next block can be written
+ * search to where the log ended at an earlier block. A line about the next blocks can be written
  * before the agent sees this one. */
 static void clear_cause_if_height_rose(struct agent *agent)
 {
@@ -168,7 +169,11 @@ static void clear_cause_if_height_rose(struct agent *agent)
     cause->seen_height = progress->height;
     if (progress->height <= before)
         return;
+    bool had_cause = cause->line.kind != FAILURE_NONE;
+    int64_t marked_ms = zclock_time() - cause->next_since.unix_ms;
     clear_cause(agent);
+    if (!had_cause && marked_ms >= 0 && marked_ms < SEEN_LATE_MS)
+        return;
     cause->since = cause->next_since;
     cause->next_since = node_log_find_end(&cause->log);
 }

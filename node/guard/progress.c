@@ -143,6 +143,8 @@ static void record_own_height(struct agent *agent)
     progress->catches_up = is_fed ? own->catching_up : status->catching_up;
     if (!progress->answers)
         return;
+    if (is_outdated && !is_by_alarm && progress->height > 0)
+        height = progress->height; /* or the next true one would look like a rise */
     if (height > progress->height && progress->height > 0)
         progress->rose_ms = zclock_mono();
     if (height != progress->height || !answered || (is_outdated && !is_by_alarm))
