@@ -93,9 +93,10 @@ static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct
     uint64_t head = view_head(view).n, theirs = find_height_ahead(agent, head);
     const struct advice log = remedy_advise_log(agent->settings),
                         mend = advise_undo_or_restart(agent), restart = advise_restart(agent);
-    char peers[STATUS_PEERS_MAX], sums[ROLLCALL_SUMMARY_MAX];
+    char peers[STATUS_PEERS_MAX], sums[ROLLCALL_SUMMARY_MAX] = "";
     status_describe_peers(agent, peers);
-    rollcall_summarize(rollcall_get(agent->rollcall), sums);
+    if (witness_count_peers(agent) != 0) /* a node without peers misses all votes */
+        rollcall_summarize(rollcall_get(agent->rollcall), sums);
     if (theirs > 0)
         concern_set_remedy(agent,
                            concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
