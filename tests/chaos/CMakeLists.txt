@@ -8,6 +8,6 @@ foreach(target IN ITEMS chaos_preload chaos_driver chaos_puppet)
 endforeach()
 
 stagger_script(chaos_few run 600)
-stagger_script(chaos_calm long 300)
+stagger_script(chaos_calm long 900)
 stagger_script(chaos_all long 10800)
 stagger_script(chaos_released long 1800)

@@ -36,7 +36,7 @@ def parse_options() -> argparse.Namespace:
     stories = parser.add_mutually_exclusive_group(required=True)
     stories.add_argument("--seeds", type=parse_seeds, help="such as 7, 1-2000 or 3,5,10-20")
     stories.add_argument("--story", help="one story as JSON, as a failure prints it")
-    stories.add_argument("--calm", action="store_true", help="good versions and no accidents, for each driver and chain")
+    stories.add_argument("--calm", action="store_true", help="an hour without accidents, which pages no one, for each driver and chain")
     parser.add_argument("--build", type=Path, default=SOURCE / "build/dev", help="a built tree; default build/dev")
     program = parser.add_mutually_exclusive_group()
     program.add_argument("--program", type=Path, help="the stagger that is judged; default that of the build")
@@ -86,7 +86,8 @@ class Report:
         history = result.history
         if self.options.any_speed:
             result.violations = {key: one for key, one in result.violations.items() if not INVARIANTS[key[0]].depends_on_speed}
-        if self.options.calm and not result.error and (result.reached["turns"] != 2 or result.reached["restores"]):
+        turns = result.reached["turns"] - result.reached["upgrades"]  # the stop at a height counts as one
+        if self.options.calm and not result.error and (turns != 2 or result.reached["restores"]):
             result.error = f"a calm story must have two turns and no restore: {dict(result.reached)}"
         self.count, self.lagged = self.count + 1, self.lagged + (result.lag_s > 0)
         self.processor_s, self.story_s = self.processor_s + result.processor_s, self.story_s + history.ended_at - history.began_at
@@ -124,7 +125,7 @@ def list_stories(options: argparse.Namespace) -> dict[str, Story]:
     if options.seeds:
         return {str(seed): draw_story(seed) for seed in options.seeds}
     if options.calm:
-        return {"-".join(story.host.values()): story for story in list_calm_stories()}
+        return list_calm_stories()
     return {"story": Story(**json.loads(options.story))}
 
 

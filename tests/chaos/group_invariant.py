@@ -23,10 +23,10 @@ def was_healthy(history: History, run: Run, at: float) -> bool:
 
 
 def list_stops_of_healthy_node(history: History) -> Iterator[float]:
-    """Yields when stagger began to stop a healthy node, other than for an upgrade's halt."""
+    """Yields when stagger began to stop a healthy node, other than for an upgrade's halt or for `reboot --now`."""
     for run in history.runs if history.group_keep else []:
         at = run.asked_to_stop_at
-        if history.began_at < at < FOREVER and not history.count_events(at - 2, at, *NOT_BY_STAGGER) and \
+        if history.began_at < at < FOREVER and not history.count_events(at - 2, at, *NOT_BY_STAGGER) and not history.is_stop_forced(at) and \
                 not history.count_events(at - SLOT_S, at + BLOCK_S, Event.UPGRADE_HEIGHT_REACHED) and was_healthy(history, run, at):
             yield at
 

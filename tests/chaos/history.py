@@ -4,6 +4,7 @@ from enum import Enum, auto
 from typing import Any
 
 FOREVER = float("inf")
+FORCED_STOP_S = 3  # between `reboot --now` and the signal to the node
 HALTING_NODES = (4, 5, 6)  # the other validators that are killed to halt the chain
 SigningState = tuple[int, int, int]  # height, round, step
 MISSING_STATE: SigningState = (-1, 0, 0)
@@ -177,6 +178,7 @@ class History:
     statuses: list[Status] = field(default_factory=list)
     inventories: list[Inventory] = field(default_factory=list)
     events: list[tuple[float, Event]] = field(default_factory=list)
+    pages: list[tuple[float, str]] = field(default_factory=list)  # the urgent messages that the pager of a calm story has got
     lines: list[tuple[float, str, str]] = field(default_factory=list)  # time, who, text: the log of the whole story
 
     def count_events(self, since: float, until: float, *kinds: Event) -> int:
@@ -185,6 +187,10 @@ class History:
     def find_commands(self, since: float, until: float, *starts: str) -> list[Command]:
         """Returns those of stagger's commands that were typed in this time and not refused."""
         return [command for command in self.commands if since <= command.at <= until and command.is_a(*starts) and not command.refused]
+
+    def is_stop_forced(self, at: float) -> bool:
+        """Returns whether a stop at this time is that of `reboot --now`, which skips turn and group."""
+        return any("--now" in command.line for command in self.find_commands(at - FORCED_STOP_S, at, "reboot"))
 
     def find_blocks(self, since: float, until: float) -> list[Block]:
         return [block for block in self.blocks if since <= block.at <= until]

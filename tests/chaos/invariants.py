@@ -324,6 +324,18 @@ def find_missing_alarm(history: History, status: Status, blocks: list[Block]) ->
     return "not critical while the validator is close to jail" if on_its_way and not is_critical else ""
 
 
+def find_unearned_calm(history: History, status: Status, blocks: list[Block]) -> str:
+    """`ok-is-recent`, where no excuse can apply: the chain moves, the agent has no errand, and the node has had time to start."""
+    latest, run = blocks[-NOTICED_BLOCKS:], history.find_run(status.at)
+    if len(latest) < NOTICED_BLOCKS or not all(block.missed for block in latest) or status.at - latest[-1].at > 3 * BLOCK_S:
+        return ""
+    recent = [one for one in history.statuses if latest[0].at <= one.at <= status.at]
+    is_excused = any(one.answer.get("errand") not in ("none", None) or one.agent_started_at > latest[0].at for one in recent) or \
+        (run and run.at > latest[0].at and history.chain == "sentry")
+    is_critical = any(concern["level"] == "critical" for concern in status.answer["concerns"])
+    return "" if is_excused or is_critical else "not critical while the node has missed two minutes of blocks"
+
+
 def find_false_role(history: History, status: Status, _: list[Block]) -> str:
     is_validator = status.answer.get("validator")
     if history.chain != "sentry":
@@ -390,7 +402,7 @@ def list_false_all_clears(history: History) -> Violations:
 
 def check_true_status(history: History) -> Violations:
     """The agent needs a moment to notice things, so a status counts as wrong if three in a row are, over half a minute."""
-    for find in (find_false_calm, find_missing_alarm, find_false_role, find_false_restore, find_false_roll_call):
+    for find in (find_false_calm, find_missing_alarm, find_unearned_calm, find_false_role, find_false_restore, find_false_roll_call):
         wrong: list[Status] = []
         for status in history.statuses:
             kind = find(history, status, history.find_blocks(0, status.at))
@@ -399,6 +411,8 @@ def check_true_status(history: History) -> Violations:
                 yield Violation(status.at, kind, status.answer["headline"])
                 break
     yield from list_false_all_clears(history)
+    for at, line in history.pages:
+        yield Violation(at, "has paged in a calm hour", line)
 
 
 def has_failed_before(history: History, name: str, at: float) -> bool:

@@ -48,6 +48,8 @@ CHAINS = {
 }
 CHAINS |= {f"{name}, sentry": replace(chain, first_turn_height=30, options=(*chain.options, "--sentries", "1"), has_sentry=True)
            for name, chain in CHAINS.items()}
+LATE_JAIL = "cosmos, late jail"  # with the window of a real chain
+CHAINS[LATE_JAIL] = replace(CHAINS["cosmos"], options=("--signed-blocks-window", "10000"))
 
 
 def format_url(node: int) -> str:
@@ -79,6 +81,7 @@ class Network:
         self.upgrade_height = 0
         self.sdk = ""  # the part of the node's version that selects what it does at its halt-height
         self.upgrade_halt_s = 0.0  # for which the chain halts at an agreed height
+        self.migration_s = 0.0  # for which the other nodes migrate at an upgrade's height, without answering
         self.full_power = 0
         self.halts = 0
         self.nodes: dict[int, Process] = {}
@@ -180,6 +183,8 @@ class Network:
         await asyncio.sleep(20)
         self.software = UPGRADE_NAME
         await self.kill_nodes(tuple(self.nodes))
+        if self.migration_s:
+            await asyncio.sleep(self.migration_s)
         self.start_nodes()
 
     async def set_jailed(self, jailed: bool) -> None:

@@ -82,6 +82,10 @@ async def do_nothing(host: Host, choice: int) -> None:
     pass
 
 
+async def let_time_pass(host: Host) -> None:
+    pass
+
+
 async def unpack_snapshot(host: Host, choice: int) -> None:
     host.unpack_snapshot(("kept", "old", "zero", "missing")[choice % 4])
 
@@ -216,6 +220,12 @@ async def upgrade_chain(host: Host, version: Drawn, blocks: int, prepared: bool)
         await host.start_node_by_hand()
 
 
+async def migrate_chain(host: Host, seconds: float) -> None:
+    """An upgrade whose version migrates for so long on every node, so that the chain makes no blocks meanwhile."""
+    host.network.migration_s = seconds
+    await upgrade_chain(host, {"behaviour": "migrates in memory", "seconds": seconds}, blocks=40, prepared=True)
+
+
 async def insist(host: Host, line: str) -> None:
     """Types a command until it has ended by itself, and does what its refusal asks for. UPGRADE.md, "At an agreed height"."""
     for _ in range(5):
@@ -292,4 +302,7 @@ STEPS = {
     "agree on a height": StepKind(agree_on_height, 0, {"blocks": (70, 70, 70, 20), "prepared": (True, True, True, True, False),
                                                        "halt_s": (0, 0, 45, 200)}),
     "change the agreed height": StepKind(change_agreed_height, 0, {"blocks": (0, 30, -10)}),
+    "restart the node now": StepKind(type_command, 0, {"command": ("reboot --now", "reboot --now --wait"), "twice": SELDOM}),
+    "migrate the chain": StepKind(migrate_chain, 0, {"seconds": (600,)}),
+    "do nothing": StepKind(let_time_pass, 0),
 }

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from .host.behaviours import BEHAVIOURS
+from .network import LATE_JAIL
 from .steps import STEPS
 
 # The values of each dimension with their weights. The first value is the plainest, to which a story is shrunk.
@@ -28,6 +29,7 @@ HOST_DIMENSIONS: dict[str, dict[str, int]] = {
     "agent_dir": {"own disk": 3, "main disk": 1},
     "node_user": {"root": 3, "its own": 1},
     "group": {"none": 1, "keeps one": 0, "keeps two": 0},  # only draw_group_story() has one
+    "pager": {"none": 1, "a command": 0},  # only calm stories have one, and it must stay silent
 }
 # When a step begins: so many seconds after the previous one began, or after the node's next stop or start.
 MOMENTS = {"time": (420, 0, 3, 20, 60, 60, 150, 150, 420), "stop": (0, 1, 2, 6, 15), "start": (0, 2, 10, 45, 120)}
@@ -52,6 +54,8 @@ SENTRY_BEHAVIOURS = {"signs nothing": "hangs", "signs a third": "busy and stuck"
 GROUP_STEPS = {"afflict a member": 10, "install": 3, "type": 3, "maintain": 2, "kill the agent": 2, "restart the agent": 1, "kill the node": 1,
                "crash the host": 1, "halt the chain": 1, "upgrade the chain": 1}
 GROUP_WAITS = (0, 5, 30, 60, 120, 200, 280, 420)
+HOUR_S = 3600
+MIGRATION_S = 600
 
 
 @dataclass(frozen=True)
@@ -166,12 +170,23 @@ def draw_group_story(seed: int) -> Story:
     return move_to_sentry(story) if seed % 3 == 0 else story
 
 
+def draw_restart_story(seed: int) -> Story:
+    """Puts `reboot --now` into a general story, a group's, or a switch at a height."""
+    chance = random.Random(f"{seed} restart")
+    story = (draw_general_story, draw_general_story, draw_group_story, draw_switch_story)[seed % 4](seed)
+    steps = list(story.steps)
+    for _ in range(chance.choice((1, 1, 2, 3))):
+        steps.insert(chance.randint(1, len(steps)), draw_step(chance, story.complete_host()["chain"], False, {"restart the node now": 1}))
+    return Story(story.host, steps)
+
+
 # Seeds whose stories concentrate on one subject. All others get a general story.
 SUBJECTS: dict[range, Callable[[int], Story]] = {
     range(2001, 2101): draw_agreed_story,
     range(2101, 2201): draw_switch_story,
     range(2201, 2301): draw_sentry_story,
     range(2301, 2401): draw_group_story,
+    range(2501, 2601): draw_restart_story,
 }
 
 
@@ -179,10 +194,20 @@ def draw_story(seed: int) -> Story:
     return next((draw for seeds, draw in SUBJECTS.items() if seed in seeds), draw_general_story)(seed)
 
 
-def list_calm_stories() -> list[Story]:
-    """Returns a story without accidents and with good versions for each chain and driver."""
+def list_calm_stories() -> dict[str, Story]:
+    """Returns an hour without accidents for each chain and driver: two good versions, two restarts of the agent, and on DCL and Cosmos an
+    upgrade in which all nodes migrate for ten minutes. That is rightly critical on a chain that jails after twelve."""
+    def plan(name: str, wait: int, **arguments: object) -> dict[str, Any]:
+        return {"do": name, "after": "time", "wait": wait, **arguments}
+
     def install(wait: int, version: dict[str, Any]) -> dict[str, Any]:
-        return {"do": "install", "after": "time", "wait": wait, "options": "--expected 2m --wait", "in_place": False, "twice": False,
-                "version": version}
-    steps = [install(0, {"behaviour": "good"}), install(900, {"behaviour": "migrates", "seconds": 30})]
-    return [Story({"chain": chain, "driver": driver}, steps) for chain in HOST_DIMENSIONS["chain"] for driver in HOST_DIMENSIONS["driver"]]
+        return plan("install", wait, options="--expected 2m --wait", in_place=False, twice=False, version=version)
+
+    def list_steps(chain: str) -> list[dict[str, Any]]:
+        steps = [install(0, {"behaviour": "good"}), install(900, {"behaviour": "migrates", "seconds": 30}),
+                 plan("restart the agent", 900, seconds=0), plan("restart the agent", 120, seconds=90)]
+        if chain in ("dcl", LATE_JAIL):
+            steps.append(plan("migrate the chain", 300, seconds=MIGRATION_S))
+        return [*steps, plan("do nothing", HOUR_S - sum(step["wait"] for step in steps))]
+    return {f"{chain}-{driver}": Story({"chain": chain, "driver": driver, "pager": "a command"}, list_steps(chain))
+            for chain in (*HOST_DIMENSIONS["chain"], LATE_JAIL) for driver in HOST_DIMENSIONS["driver"]}

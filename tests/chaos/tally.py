@@ -5,7 +5,7 @@ from itertools import pairwise
 from .history import Actor, Event, History
 
 COLUMNS = ("stories", "turns", "at once", "restores", "by hand", "upgrades", "kills", "mid-work")
-LEGEND = ("turns: the draw let stagger stop a node that was signing; at once: it replaced one that was not, or on a halted chain;\n"
+LEGEND = ("turns: the draw let stagger stop a node that was signing; at once: it replaced one that was not, on a halted chain, or with --now;\n"
           "restores: it returned to an older version; by hand: `backup restore` succeeded; upgrades: their heights came;\n"
           "kills: of the agent, the node, a command or the host; mid-work: of those, in the middle of a change of folders")
 
@@ -23,7 +23,7 @@ def count_reached(history: History) -> Counter[str]:
             blocks = history.find_blocks(0, stopped_at)[-3:]
             was_signing = any(block.signed for block in blocks) and not any(block.missed for block in blocks)
             halted = history.count_events(0, stopped_at, Event.CHAIN_HALTED) > history.count_events(0, stopped_at, Event.CHAIN_CONTINUED)
-            reached["turns" if was_signing and not halted else "at once"] += 1
+            reached["turns" if was_signing and not halted and not history.is_stop_forced(stopped_at) else "at once"] += 1
     reached["restores"] = len(returns)
     reached["by hand"] = sum(command.is_a("backup restore") and command.status == 0 for command in history.commands)
     reached["upgrades"] = history.count_events(0, history.ended_at, Event.UPGRADE_HEIGHT_REACHED)

@@ -6,7 +6,7 @@ from tests.support.scripts import run_script
 SCRIPTS = {
     "chaos_few": "tests.chaos --build {build} --seeds 20,30,39,58,239,632,698,766,850,1063 --any-speed --no-shrink",
     "chaos_calm": "tests.chaos --build {build} --calm",
-    "chaos_all": "tests.chaos --build {build} --seeds 1-2400",
+    "chaos_all": "tests.chaos --build {build} --seeds 1-2600",
     "chaos_released": "tests.chaos --build {build} --released --seeds 1-100 --expect 7 --no-shrink",
 }
 

@@ -160,6 +160,9 @@ class Host:
             raise RuntimeError(f"setup has not configured the driver {self.drawn['driver']}, and exited with {status}:\n{text}")
         if self.drawn["configuration"] == "no home" and not self.driver.agent_runs_node:
             CONFIG.write_text(re.sub(r"(?m)^(home|name|backup_dir) *=.*\n", "", CONFIG.read_text()))
+        if self.drawn["pager"] != "none":
+            self.puppets.add_command("page", self.take_message)
+            CONFIG.write_text(CONFIG.read_text() + "\n[notify]\ncommand = /usr/local/bin/page\n")
         history = self.history
         history.driver, history.chain = self.drawn["driver"], "sentry" if self.network.chain.has_sentry else self.network.chain.kind
         history.knows_home = bool(re.search(r"(?m)^home *=", CONFIG.read_text()))
@@ -308,6 +311,14 @@ class Host:
             self.agent.start()
         if verb == "reload":
             self.agent.send(signal.SIGHUP)
+        return 0
+
+    async def take_message(self, puppet: Puppet) -> int:
+        """MESSAGES.md: by default, everything critical and all errors are urgent."""
+        level, state, line = (puppet.environment[f"STAGGER_NEWS_{name}"] for name in ("LEVEL", "STATE", "LINE"))
+        self.recorder.log("pager", f"{level}, {state}: {line}")
+        if level in ("critical", "error") and state == "begins":
+            self.history.pages.append((now(), line))
         return 0
 
     async def run_journalctl(self, puppet: Puppet) -> int:
