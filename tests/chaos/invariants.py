@@ -325,8 +325,11 @@ def find_missing_alarm(history: History, status: Status, blocks: list[Block]) ->
 
 
 def find_unearned_calm(history: History, status: Status, blocks: list[Block]) -> str:
-    """`ok-is-recent`, where no excuse can apply: the chain moves, the agent has no errand, and the node has had time to start."""
+    """`ok-is-recent`, where no excuse can apply: the chain moves, the agent has no errand, and the node has had time to start. Without
+    chain.others, no one is seen ahead of a node that is busy with an upgrade."""
     latest, run = blocks[-NOTICED_BLOCKS:], history.find_run(status.at)
+    if not history.has_other_rpcs and any(concern.get("whose") == "upgrade" for concern in status.answer["concerns"]):
+        return ""
     if len(latest) < NOTICED_BLOCKS or not all(block.missed for block in latest) or status.at - latest[-1].at > 3 * BLOCK_S:
         return ""
     recent = [one for one in history.statuses if latest[0].at <= one.at <= status.at]
