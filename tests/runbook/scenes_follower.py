@@ -87,12 +87,12 @@ def sentry_behind(world: World) -> Acts:
 
 @scene("report_node_lag", says="hangs at")
 def sentry_stuck(world: World) -> None:
-    """A sentry answers and takes no blocks, until it is restarted."""
+    """A sentry answers and takes no blocks, until it is restarted. Its log does not say why."""
     start_devnet(world)
     settings = world.in_its_hands(SENTRY)
     binary, once = world.program_of(SENTRY), world.net.home / "once"
     world.net.hand("program", str(once), "--software", f"v0.4.13-stops-after-{world.head() + 20}")
     working = binary.rename(binary.with_name("working"))
-    binary.write_text(f'#!/bin/sh\n[ "$1" = start ] && mkdir {once}.done 2>/dev/null && exec {once} "$@"\nexec {working} "$@"\n')
+    binary.write_text(f'#!/bin/sh\n[ "$1" = start ] && mkdir {once}.done 2>/dev/null && exec {once} "$@" >/dev/null 2>&1\nexec {working} "$@"\n')
     binary.chmod(0o700)
     start_follower(world, settings)
