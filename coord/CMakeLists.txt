@@ -13,6 +13,7 @@ add_library(stagger_coord STATIC
     draw.c
     follower.c
     group.c
+    key.c
     lots.c
     member.c
     open.c

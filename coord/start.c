@@ -33,6 +33,8 @@ enum start_answer start_decide(const struct start_facts *facts)
         return START_NOT_WHILE_HELD;
     if (facts->is_data_in_use)
         return START_NOT_ON_DATA_IN_USE;
+    if (facts->signs_elsewhere)
+        return START_NOT_AS_SECOND_SIGNER;
     if (facts->is_change_unfinished)
         return START_NOT_ON_A_MIXTURE;
     if (facts->is_at_halt_height)
@@ -40,5 +42,7 @@ enum start_answer start_decide(const struct start_facts *facts)
     enum start_answer answer = judge_signing_state(&facts->signing);
     if (start_is_allowed(answer) && facts->is_too_early)
         return START_NOT_YET;
+    if (start_is_allowed(answer) && facts->awaits_evidence)
+        return START_NOT_BEFORE_EVIDENCE;
     return answer;
 }

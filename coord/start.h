@@ -1,6 +1,8 @@
 /* Can the node start? Every start asks this one function: a turn, a restore, an upgrade, the restart after a crash, and the agent's own
  * start. It holds the invariants `one-signer`, `state-rises`, `held-down` and `whole`.
  *
+ * key.h says when the validator's key counts as signing elsewhere.
+ *
  * The signing state (priv_validator_state.json) is what keeps a validator from signing one height twice. The agent has a copy of the
  * highest one that it has seen. A file that is lower or missing, as after unpacking a snapshot, is answered like this:
  *
@@ -26,13 +28,12 @@ struct signing_point {
 bool signing_is_lower(struct signing_point one, struct signing_point other);
 
 struct signing_facts {
-    /* False with a remote signer, with a file that cannot be read for want of rights, and during an upgrade with a halt, which has an
-     * interlock of its own. */
+    /* False with a remote signer, and with a file that cannot be read for want of rights. */
     bool is_guarded;
     struct signing_point file; /* all zero if it is missing or damaged */
     struct signing_point copy; /* all zero if there is none for this key and chain */
-    bool is_copy_final;        /* it was read after the node's last exit */
-    bool has_chain_halted;     /* at the copy's height */
+    bool is_copy_final;    /* it was read after the node's last exit, which the agent has seen */
+    bool has_chain_halted; /* at the copy's height */
     bool
         has_chain_passed; /* another node shows new blocks above everything that this one can have signed */
     bool has_network_restarted;
@@ -46,6 +47,8 @@ struct start_facts {
     bool is_at_halt_height;    /* its settings have stopped it, and a start would take it further */
     bool is_too_early;         /* for its double_sign_check_height */
     struct signing_facts signing;
+    bool signs_elsewhere; /* its local key has, and the operator has not released the node since */
+    bool awaits_evidence; /* other nodes are being asked about that */
 };
 
 enum start_answer {
@@ -60,6 +63,8 @@ enum start_answer {
     START_NOT_BELOW_HALT, /* the signing state is lower than at the chain's halt */
     START_NOT_BELOW_COPY, /* it is lower, and the copy might be too */
     START_NOT_YET,
+    START_NOT_AS_SECOND_SIGNER,
+    START_NOT_BEFORE_EVIDENCE,
 };
 
 /* Returns whether the node can start now and with which signing state, or the first reason
@@ -69,6 +74,12 @@ enum start_answer start_decide(const struct start_facts *facts);
 static inline bool start_is_allowed(enum start_answer answer)
 {
     return answer <= START_WITHOUT_COPY;
+}
+
+/* Returns whether the start is only delayed, and will come without anyone's help. */
+static inline bool start_is_delayed(enum start_answer answer)
+{
+    return answer == START_NOT_YET || answer == START_NOT_BEFORE_EVIDENCE;
 }
 
 #endif

@@ -52,6 +52,7 @@ add_library(stagger_node STATIC
     agent/control.c
     agent/forget.c
     agent/host.c
+    agent/key.c
     agent/metrics.c
     agent/node_state.c
     agent/notifications.c
@@ -165,7 +166,6 @@ add_library(stagger_node STATIC
     command/chain_validators.c
     command/commands.c
     command/control.c
-    command/copied_home.c
     command/explain.c
     command/genesis.c
     command/genesis_check.c
@@ -301,8 +301,13 @@ add_library(stagger_node STATIC
     guard/budget.c
     guard/cause.c
     guard/guard.c
+    guard/key.c
+    guard/key_record.c
+    guard/key_scan.c
+    guard/maintenance.c
     guard/progress.c
     guard/signing.c
+    guard/signing_copy.c
     guard/start.c
     guard/trial.c
     guard/trial_file.c
@@ -364,6 +369,7 @@ add_library(stagger_node STATIC
     runtime/host_lock.c
     runtime/journal_note.c
     runtime/node_progress.c
+    runtime/note.c
     runtime/rollback.c
     runtime/runtime.c
     runtime/signer_watch.c
@@ -419,6 +425,7 @@ add_library(stagger_node STATIC
     status/concern_down.c
     status/concern_follower.c
     status/concern_group.c
+    status/concern_key.c
     status/concern_list.c
     status/concern_memory.c
     status/concern_network.c

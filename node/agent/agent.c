@@ -263,8 +263,8 @@ static bool open_all(struct agent *agent, struct fault *fault)
         return false;
     agent_notifications_start(agent);
     agent_host_start(agent);
-    guard_open(agent);
-    return upgrade_create(agent, fault) && agent_open_known(agent, fault);
+    return guard_open(agent, agent_stop_second_signer, fault) && upgrade_create(agent, fault) &&
+           agent_open_known(agent, fault);
 }
 
 struct agent *agent_create(const struct agent_config *config, struct fault *fault)

@@ -141,6 +141,19 @@ int64_t agent_expected_ms(const struct agent *agent, const struct agent_request 
 json_t *agent_refuse_choice(const struct agent *agent, enum signing_choice choice);
 json_t *agent_choose_signing_state(struct agent *agent, enum signing_choice choice);
 
+/* --- key.c: while the node's key signs elsewhere --- */
+
+/* Stops the node if it runs. Its next start waits at the start gate. */
+void agent_stop_second_signer(struct agent *agent);
+/* Returns whether the request, if an operator types it, asks that the node can start again. */
+bool agent_is_key_release(const struct agent *agent, const struct agent_request *request);
+/* Returns the JSON refusal of such a request, or NULL. */
+json_t *agent_refuse_key_release(const struct agent *agent, const struct agent_request *request);
+/* Returns whether the node's start is all that such a request needs, so that the core need not hear of it. */
+bool agent_is_release_enough(const struct agent *agent, const struct agent_request *request);
+/* Lets the node start again. */
+void agent_release_key(struct agent *agent);
+
 /* --- operator.c --- */
 
 /* Answers the client, or keeps it as a waiter. */

@@ -142,7 +142,7 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
 static void answer(struct agent *agent, struct control_client *client,
                    const struct agent_request *request, json_t *object)
 {
-    bool restarts = request->question == ASK_REBOOT && !*request->target &&
+    bool restarts = request->question != ASK_PAUSE && !*request->target &&
                     agent->node.restart.stage != RESTART_NONE;
     if (!request->wait || !in_bool(object, "ok")) {
         control_answer(client, object);
@@ -317,12 +317,29 @@ json_t *agent_order(struct agent *agent, struct control_client *client,
     return object;
 }
 
+/* Carries out a typed `unpause` or `reboot` after the node's key has signed elsewhere. A command that is refused for any reason releases
+ * nothing. */
+static json_t *release_key(struct agent *agent, struct control_client *client,
+                           const struct agent_request *request)
+{
+    bool is_enough = agent_is_release_enough(agent, request);
+    json_t *refusal = agent_refuse_key_release(agent, request);
+    if (!refusal && !is_enough)
+        refusal = agent_refusal(agent, request);
+    if (refusal)
+        return refusal;
+    agent_release_key(agent);
+    return is_enough ? json_pack("{s:b, s:s}", "ok", 1, "text", "the node can sign here again")
+                     : agent_order(agent, client, request);
+}
+
 void agent_operator(struct agent *agent, struct control_client *client,
                     const struct agent_request *request)
 {
     if (request->question == ASK_REBOOT || request->question == ASK_PAUSE)
         agent->turn.asked_ms = zclock_mono();
-    json_t *object = agent_order(agent, client, request);
+    json_t *object = agent_is_key_release(agent, request) ? release_key(agent, client, request)
+                                                          : agent_order(agent, client, request);
     if (object)
         answer(agent, client, request, object);
 }

@@ -240,6 +240,12 @@ bool agent_accepts(const struct agent *agent, const struct shell_line *command)
     json_t *refusal = NULL;
     if (!agent_request_from_words(command, &request))
         return true;
+    if (agent_is_key_release(agent, &request)) {
+        refusal = agent_refuse_key_release(agent, &request);
+        json_decref(refusal);
+        if (refusal || agent_is_release_enough(agent, &request))
+            return refusal == NULL;
+    }
     if (agent_hears_commands(agent) && agent_cancels_version(agent, &request))
         request = agent_make_return(agent, &request);
     enum coord_command to_core = agent_request_command(&request);

@@ -143,13 +143,13 @@ static const struct {
     [ASK_WAIT] = {"wait", KEY(FOR), COMMAND_COUNT, GOAL_DONE},
     [ASK_PAUSE] = {"pause", KEY(REASON) | KEY(EXPECTED) | KEY(WAIT) | KEY(FORCE) | KEY(UNTIL_BOOT),
                    COMMAND_PAUSE, GOAL_OUT},
-    [ASK_UNPAUSE] = {"unpause", KEY(WAIT), COMMAND_UNPAUSE, GOAL_BACK},
+    [ASK_UNPAUSE] = {"unpause", KEY(WAIT) | KEY(FORCE), COMMAND_UNPAUSE, GOAL_BACK},
     [ASK_HOLD] = {"hold", 0, COMMAND_HOLD, GOAL_DONE},
     [ASK_UNHOLD] = {"unhold", 0, COMMAND_UNHOLD, GOAL_DONE},
     [ASK_UNFREEZE] = {"unfreeze", 0, COMMAND_UNFREEZE, GOAL_DONE},
     [ASK_REBOOT] = {"reboot",
                     KEY(TO) | KEY(EXPECTED) | KEY(WAIT) | KEY(END_MAINTENANCE) | KEY(NO_BUDGET) |
-                        KEY(NOW),
+                        KEY(NOW) | KEY(FORCE),
                     COMMAND_REBOOT, GOAL_DONE},
     [ASK_CANCEL] = {"cancel", KEY(RESTORE), COMMAND_CANCEL, GOAL_DONE},
     [ASK_FORGET] = {"forget", 0, COMMAND_COUNT, GOAL_DONE},
@@ -161,7 +161,8 @@ static const struct {
 
 enum coord_command agent_request_command(const struct agent_request *request)
 {
-    return request->force ? COMMAND_FORCE : questions[request->question].command;
+    return request->force && request->question == ASK_PAUSE ? COMMAND_FORCE
+                                                            : questions[request->question].command;
 }
 
 static bool take_command(const json_t *object, struct agent_request *request, struct fault *fault)

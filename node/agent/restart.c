@@ -105,20 +105,21 @@ static void begin_step(struct agent *agent, enum coord_step_kind step)
     node->restart.stage = step == STEP_STOP ? RESTART_STOPPING : RESTART_STARTING;
     node->step = node->carried_step = step;
     node->step_ms = zclock_mono();
+    node->facts.is_restart = true;
     if (step == STEP_START && node->waits == STEP_START)
         node->waits = STEP_NONE; /* the end of this one answers it */
     node->restart.height = agent->alarm.latest.height;
     if (step == STEP_START)
         guard_forget_failure_cause(agent);
-    runtime_step(agent->runtime, step);
+    if (step == STEP_STOP && guard_signs_elsewhere(agent))
+        runtime_stop_at_once(agent->runtime);
+    else
+        runtime_step(agent->runtime, step);
 }
 
-json_t *restart_begin(struct agent *agent, const struct agent_request *request)
+void restart_node(struct agent *agent)
 {
-    json_t *costs = request->now ? list_costs(agent) : NULL;
     struct fault fault;
-    agent_say(agent, LEVEL_INFO, "the operator's command: reboot%s; the node is restarted at once",
-              request->now ? " --now" : "");
     /* A full disk must not prevent the restart that it makes necessary. */
     if (!file_save(agent_dir(agent), NAME, "", 0, &fault))
         agent_say(agent, LEVEL_UNUSUAL, "%s", fault.text);
@@ -127,6 +128,14 @@ json_t *restart_begin(struct agent *agent, const struct agent_request *request)
         begin_step(agent, STEP_STOP);
     else
         runtime_hurry(agent->runtime);
+}
+
+json_t *restart_begin(struct agent *agent, const struct agent_request *request)
+{
+    json_t *costs = request->now ? list_costs(agent) : NULL;
+    agent_say(agent, LEVEL_INFO, "the operator's command: reboot%s; the node is restarted at once",
+              request->now ? " --now" : "");
+    restart_node(agent);
     return json_pack("{s:b, s:s, s:o*}", "ok", 1, "text",
                      "the node is being restarted, without a turn", "risks", costs);
 }
@@ -134,6 +143,7 @@ json_t *restart_begin(struct agent *agent, const struct agent_request *request)
 bool restart_take_step_end(struct agent *agent, bool ok, const char *text)
 {
     struct node_restart *restart = &agent->node.restart;
+    agent->node.facts.is_restart = false;
     if (restart->stage > RESTART_WANTED && !ok)
         text_fit(restart->failure, sizeof restart->failure, "%s", text);
     switch (restart->stage) {

@@ -19,7 +19,10 @@ bool restart_takes_request(const struct agent *agent, const struct agent_request
 /* Returns the JSON refusal of a request that it takes, or NULL. */
 json_t *restart_find_refusal(const struct agent *agent, const struct agent_request *request);
 
-/* Begins the restart, and returns the JSON answer with what that costs. */
+/* Begins a restart. A START that is in progress is cut short first. */
+void restart_node(struct agent *agent);
+
+/* Begins the restart that the operator has asked for, and returns the JSON answer with what that costs. */
 json_t *restart_begin(struct agent *agent, const struct agent_request *request);
 
 /* Takes the end of a step. Returns true if the restart continues with its next one, so that no other

@@ -269,6 +269,25 @@ static void check_group(struct check *check)
     group_list_clear(&list);
 }
 
+/* Notes what leaves a validator open to a second signer with its key. */
+static void note_second_signer_risks(const struct check *check)
+{
+    const struct settings *settings = check->settings;
+    const char *home = place_home(settings);
+    if (!home || settings_role(settings) == ROLE_FOLLOWER || place_signs_remotely(home))
+        return;
+    if (settings_bool(settings, SETTING_RUNTIME_SIGNS_ON))
+        note(check, "runtime.signs_on: the node has a key file and no remote signer "
+                    "(priv_validator_laddr), so it is not started while a different node signs: "
+                    "the validator would sign twice");
+    if (!settings_given(settings, SETTING_CHAIN_OTHERS) &&
+        !settings_given(settings, SETTING_GROUP_MEMBERS) &&
+        node_options_read_double_sign_check(home) == 0)
+        note(check, "the agent sees only its own node, and might notice too late that the key "
+                    "signs on a different host: set chain.others, a group, or "
+                    "double_sign_check_height in the node's config.toml");
+}
+
 static void check_messages(struct check *check)
 {
     struct receivers receivers;
@@ -524,6 +543,7 @@ uint32_t settings_check(const struct settings *settings,
     check_runtime(&check);
     check_height_switch(&check);
     check_group(&check);
+    note_second_signer_risks(&check);
     check_messages(&check);
     return check.faults;
 }

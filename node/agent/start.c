@@ -33,6 +33,7 @@ static bool open_journal(struct agent *agent, struct fault *fault)
     const struct journal_found *found = &agent->found;
     if (found->kind == JOURNAL_DAMAGED)
         agent_say(agent, LEVEL_BROKEN, "%s", found->text);
+    guard_recover_maintenance(agent);
     if (found->torn > 0)
         agent_say(agent, LEVEL_INFO, "%" PRIu64 " bytes of the journal were torn by a crash",
                   found->torn);

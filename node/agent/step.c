@@ -66,6 +66,7 @@ static bool persist(struct agent *agent, const struct coord_effects *effects)
     if (effects->count == 0 || effects->list[0].kind != EFFECT_PERSIST)
         return true;
     journal_append_memory(agent->journal, coord_memory(&agent->core));
+    guard_mark_maintenance(agent);
     return agent_sync(agent) || (agent->core.memory.step == STEP_RESTORE &&
                                  guard_free_reserve(agent) && agent_sync(agent));
 }

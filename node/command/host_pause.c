@@ -140,18 +140,19 @@ static json_t *try_to_unpause(const struct host_pause *pause, struct host_member
     return NULL;
 }
 
-/* Ends the maintenance of the members with is_asked, and clears that. It retries for a while, and
- * then says what to type for those that are left. Returns whether none is. */
+/* Ends the maintenance of the members with is_asked, and clears that. It retries for a while, unless
+ * each refusal is one that a person has to look at, and then says what to type for those that are left. Returns whether none is. */
 static bool unpause_members(struct host_pause *pause, bool only_ours)
 {
     int64_t until_ms = zclock_mono() + UNPAUSE_MS;
     char word[SHELL_TEXT_MAX];
     for (bool is_last = false;;) {
-        uint32_t left = 0;
+        uint32_t left = 0, lasting = 0;
         for (struct host_member *one = pause->members; one < pause->members + pause->count; one++) {
             json_t *refusal = one->is_asked ? try_to_unpause(pause, one, only_ours) : NULL;
             one->is_asked = refusal != NULL;
             left += one->is_asked;
+            lasting += strcmp(in_text(refusal, "code"), "signs-elsewhere") == 0;
             if (refusal && is_last)
                 stderr_say(pause->command,
                            "%s might still be paused: %s; then run `stagger unpause --config %s`",
@@ -163,7 +164,8 @@ static bool unpause_members(struct host_pause *pause, bool only_ours)
         }
         if (left == 0 || is_last)
             return left == 0;
-        is_last = host_pause_await_signal(ROUND_MS) == SIGINT || zclock_mono() >= until_ms;
+        is_last = lasting == left || host_pause_await_signal(ROUND_MS) == SIGINT ||
+                  zclock_mono() >= until_ms;
     }
 }
 

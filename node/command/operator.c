@@ -83,6 +83,10 @@ static const struct command_option options[] = {
      offsetof(struct wishes, wait), .only = PAUSE | UNPAUSE | REBOOT},
     {"force", NULL, "pause now, without a permit; still refused if it would stop the chain",
      offsetof(struct wishes, force), .only = PAUSE},
+    {"force", NULL,
+     "start the node although its key has signed elsewhere, and no new blocks show that this is "
+     "over; only if the other node is stopped for good",
+     offsetof(struct wishes, force), .only = UNPAUSE | REBOOT},
     {"for", "WHAT",
      "out: out of the set, you can stop the node; back: in the set; done: nothing is requested "
      "or in progress, and the last work succeeded; idle: the same, but also after a failure; "
@@ -260,7 +264,7 @@ const struct command command_pause = {
 const struct command command_unpause = {
     "unpause",
     "Ends the maintenance: the agent waits until the node is in sync, then returns the validator "
-    "to\nthe set. If the pause has not happened yet, this cancels it.",
+    "to\nthe set. If the pause has not happened yet, this cancels it. It also lets a node start\nwhose key has signed elsewhere, after ten blocks without that signature. Exit status 2: refused.",
     say, &input, .bit = UNPAUSE};
 
 const struct command command_hold = {

@@ -9,7 +9,6 @@
 
 #include "node/base/wake.h"
 #include "node/command/no_agent.h"
-#include "node/command/copied_home.h"
 #include "node/command/run.h"
 #include "node/agent/settings_check.h"
 #include "node/base/json_value.h"
@@ -265,8 +264,7 @@ int run_agent(struct command_call *call, const struct run_way *way)
     run->settings[0] = call->settings;
     if (is_settled(run, call->settings, &call->fault) &&
         no_agent_check_user_may_run(call->settings, call->command->name, &call->fault) &&
-        is_set_up(call->settings, &call->fault) &&
-        copied_home_allows_start(call->settings, &call->fault))
+        is_set_up(call->settings, &call->fault))
         status = serve(run, &call->fault);
     for (uint32_t i = 1; i <= run->version; i++)
         settings_destroy(&run->settings[i]);

@@ -144,6 +144,14 @@ static void end(struct process *process, bool ok, const char *text)
     runtime_ended(process->runtime, ok, "%s", text);
 }
 
+/* Leaves a step's start to the runtime, which gives the job again when the gate allows it. */
+static void forget_job(struct process *process)
+{
+    process->job = NULL;
+    process->doing = DOING_NOTHING;
+    process->wanted = false;
+}
+
 /* Says why the node stays down, and asks again later. Whoever has asked for the start of one that its settings have stopped has done what
  * there is to do. */
 static bool is_refused(struct process *process)
@@ -151,15 +159,19 @@ static bool is_refused(struct process *process)
     struct fault why;
     enum start_answer answer = runtime_may_start(process->runtime, &why);
     bool is_halted = answer == START_NOT_AT_HALT_HEIGHT;
+    if (process->job && !start_is_allowed(answer) && !is_halted) {
+        if (runtime_confirm_start(process->runtime))
+            return false;
+        forget_job(process);
+        return true;
+    }
     process->due_to_start = !start_is_allowed(answer);
     if (!process->due_to_start)
         return false;
     wake_set(process->wake, is_halted ? process->pause_first_ms : START_GATE_AGAIN_MS);
-    if (process->job && is_halted)
+    if (process->job)
         end(process, true, why.text); /* and it is told at the next look */
-    else if (process->job)
-        end(process, false, why.text);
-    else if (answer != START_NOT_WHILE_HELD && answer != START_NOT_YET)
+    else if (answer != START_NOT_WHILE_HELD && !start_is_delayed(answer))
         runtime_changed(process->runtime, "%s%s", is_halted ? "" : RUNTIME_NOT_STARTED, why.text);
     return true;
 }
@@ -338,7 +350,7 @@ static void step(void *driver, const struct runtime_job *job)
     struct process *process = driver;
     assert(!process->job);
     process->job = job;
-    if (job->step == STEP_START)
+    if (job->step == STEP_START || job->only_starts)
         start_step(process);
     else
         stop_step(process);

@@ -1,11 +1,12 @@
 /* Opens, closes and polls the parts of the guard (guard.h). */
 #include "node/guard/guard.h"
 
-void guard_open(struct agent *agent)
+bool guard_open(struct agent *agent, void (*on_evidence)(struct agent *agent), struct fault *fault)
 {
     guard_load_trial(agent);
     guard_load_failure_cause(agent);
     guard_load_signing_copy(agent);
+    return guard_open_key(agent, on_evidence, fault);
 }
 
 void guard_close(struct agent *agent)
@@ -13,6 +14,7 @@ void guard_close(struct agent *agent)
     if (agent->guard.trial.is_unsaved)
         guard_save_trial(agent);
     guard_close_signing(agent);
+    guard_close_key(agent);
     node_log_close(&agent->guard.cause.log);
 }
 
@@ -20,15 +22,21 @@ void guard_poll(struct agent *agent)
 {
     struct runtime_facts *facts = &agent->node.facts;
     facts->is_in_sync = facts->is_silent = false;
-    /* During an upgrade with a halt, coord/UPGRADE.md alone decides what becomes of the node. */
-    if (agent->life.suspended || !agent->runtime)
+    if (!agent->runtime)
         return;
+    if (agent->life.suspended) { /* coord/UPGRADE.md decides on all but the key */
+        guard_poll_signing_state(agent, false);
+        guard_poll_key(agent);
+        return;
+    }
     guard_poll_progress(agent);
     guard_find_failure_cause(agent);
     facts->is_in_sync = guard_is_node_in_sync(agent);
     facts->is_silent =
         !agent->guard.progress.answers && agent->guard.cause.line.kind == FAILURE_NONE;
     guard_poll_signing_state(agent, false);
+    guard_poll_key(agent);
+    guard_mark_maintenance(agent);
     guard_poll_budget(agent);
     guard_poll_trial(agent);
 }

@@ -5,10 +5,11 @@
  *     progress.c  do the chain and the node move?    --+
  *     cause.c     why is the node stuck?             --+--> trial.c  verdict_judge()  coord/verdict.h
  *     budget.c    which blocks has the change cost?  --+
- *     signing.c   what was signed last?              -----> start.c  start_decide()   coord/start.h
+ *     signing.c   what was signed last?              --+--> start.c  start_decide()   coord/start.h
+ *     key.c       does the key sign elsewhere?       --+
  *
  * Its state is agent->guard (node/state/guard_state.h), and its files in agent.dir are
- * trial.json, signing-state.json and failure.json. */
+ * trial.json, signing-state.json, key.json, maintenance.json and failure.json. */
 #ifndef STAGGER_NODE_GUARD_GUARD_H
 #define STAGGER_NODE_GUARD_GUARD_H
 
@@ -16,8 +17,10 @@
 
 /* --- guard.c --- */
 
-/* Loads the guard's state from its files. Call this before the runtime is created. */
-void guard_open(struct agent *agent);
+/* Loads the guard's state from its files. Call this before the runtime is created.
+ * on_evidence() is called again and again while guard_signs_elsewhere(). */
+MUST_CHECK bool guard_open(struct agent *agent, void (*on_evidence)(struct agent *agent),
+                           struct fault *fault);
 /* Saves what is unsaved of the guard's state, and frees it. */
 void guard_close(struct agent *agent);
 /* Runs all of the guard's periodic checks. Call it each second. */
@@ -69,16 +72,38 @@ void guard_forget_failure_cause(struct agent *agent);
 /* Returns whether the node has exited again and again without a new block. */
 bool guard_is_crashing(const struct agent *agent);
 
-/* --- signing.c --- */
+/* --- signing_copy.c --- */
 
 /* Loads the agent's copy of the validator's signing state from its file. */
 void guard_load_signing_copy(struct agent *agent);
+/* Writes the copy to its file. If that fails, it removes the old file if that would mislead: the
+ * copy was dropped, or is marked as read after the node's last exit ("final") and no longer is. */
+void guard_save_signing_copy(struct agent *agent);
+/* Sets the copy aside, and takes up that of this key and chain, if there is one. The node's file has
+ * `file_height`, and counts as the previous owner's until it rises. */
+void guard_exchange_signing_copy(struct agent *agent, const struct signing_owner *owner,
+                                 uint64_t file_height);
+/* Discards the copy, and leaves the node's file as it is. The key's signatures up to now no longer
+ * count as foreign. */
+void guard_drop_signing_copy(struct agent *agent);
+/* Clears the note that the copy was written over the node's signing state, and frees the saved
+ * content of the file that it replaced. */
+void guard_forget_restoration(struct guard_signing *signing);
+
+/* --- signing.c --- */
+
+/* Returns whether the node has certainly stopped. One that does not answer might still sign, unless
+ * its driver knows that it has exited. */
+bool guard_is_node_down(const struct agent *agent);
+/* Returns whether the driver, the RPC or a lock shows that the node runs. */
+bool guard_is_node_seen_running(const struct agent *agent);
+
 /* Reads the node's signing state a last time, saves the agent's copy if that has changed, and frees
  * it. */
 void guard_close_signing(struct agent *agent);
 
 /* Reads the node's signing state if that is due, or if `at_once`, and saves the highest one as the
- * agent's copy. It discards the copy if the network has restarted from a lower height. */
+ * agent's copy. It discards the copy if signed blocks or the genesis prove that the network has restarted. */
 void guard_poll_signing_state(struct agent *agent, bool at_once);
 /* Compares the node's signing state with the agent's copy now, and returns the facts that
  * start_decide() needs. */
@@ -95,17 +120,54 @@ void guard_create_blank_signing_state(struct agent *agent);
  * that it replaced is put back, and a running node then needs a restart. A missing file is created
  * blank. */
 MUST_CHECK bool guard_reset_signing_state(struct agent *agent, struct fault *fault);
-/* Discards the agent's copy of the signing state, and leaves the node's file as it is. */
-void guard_drop_signing_copy(struct agent *agent);
 
 /* Records that the node is about to start. It can then sign beyond the agent's copy of the signing
  * state, so the copy no longer counts as read after the node's last exit ("final"). */
 void guard_note_start(void *agent);
 
+/* --- key.c --- */
+
+MUST_CHECK bool guard_open_key(struct agent *agent, void (*on_evidence)(struct agent *agent),
+                               struct fault *fault);
+void guard_close_key(struct agent *agent);
+/* Searches the latest blocks for the node's key, unless the node is at work. */
+void guard_poll_key(struct agent *agent);
+
+/* Returns whether the node's present key has signed on a different host, and the operator has not
+ * released the node since. */
+bool guard_signs_elsewhere(const struct agent *agent);
+/* Returns what the other nodes show of the key now. */
+struct key_sight guard_get_key_sight(const struct agent *agent);
+/* Returns the time after which a node that is down cannot have signed. */
+struct instant guard_get_down_since(const struct agent *agent);
+
+/* Adds to the facts of a start whether the key signs elsewhere, or other nodes are being asked. */
+void guard_add_key_facts(struct agent *agent, struct start_facts *facts);
+/* Records the signing state with which the node is about to start. */
+void guard_note_key_start(struct agent *agent);
+
+/* --- key_record.c --- */
+
+void guard_load_key_record(struct agent *agent);
+/* Writes key.json. If that fails, guard_poll_key() tries again. */
+void guard_save_key_record(struct agent *agent);
+/* Records that the key's signatures up to this time are accounted for. */
+void guard_settle_signatures(struct agent *agent, struct instant until);
+/* Forgets that the key has signed elsewhere, on the operator's word. */
+void guard_release_key(struct agent *agent);
+
+/* --- maintenance.c --- */
+
+/* Creates or removes maintenance.json, as the core's state requires. */
+void guard_mark_maintenance(struct agent *agent);
+/* Continues the maintenance in maintenance.json if the journal that was just opened is damaged: it
+ * changes agent->found, and writes the new journal. */
+void guard_recover_maintenance(struct agent *agent);
+
 /* --- start.c: the agent's part of each start, for struct runtime_config --- */
 
 /* Adds what the agent knows to the facts that decide whether the node can start: maintenance, an
- * unfinished rollback, the signing state, and whether it is too early. */
+ * unfinished rollback, the signing state, the key, and whether it is too early. */
 void guard_add_start_facts(void *agent, struct start_facts *facts);
 /* Carries out and records the answer of start_decide(): restores or discards the agent's copy of
  * the signing state. Returns the answer, or a refusal if the copy

@@ -8,77 +8,14 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
-#include "node/base/file.h"
-#include "node/base/json_value.h"
 #include "node/guard/guard.h"
 #include "node/home/places.h"
 #include "node/driver/daemon.h"
 
-#define NAME "signing-state.json"
 #define READ_MS 10000
 #define FIND_MS 60000 /* the node's settings say where the file is */
 #define PASSED_BLOCKS 3
 #define FAR_BLOCKS 100000 /* no trial lasts as long */
-
-/* --- the agent's file --- */
-
-/* Writes the agent's copy of the signing state to its file. If that fails, it removes the old file
- * if that would mislead: the copy was dropped, or is marked as read after the node's last exit
- * ("final") and no longer is. */
-static void save_signing_copy(struct agent *agent)
-{
-    const struct guard_signing *s = &agent->guard.signing;
-    json_t *object =
-        json_pack("{s:i, s:O?, s:o, s:o, s:b, s:b, s:o, s:I, s:b, s:O?, s:b}", "version", 1,
-                  "state", s->copy.content, "key", json_text(s->owner.key), "network",
-                  json_text(s->owner.network), "final", s->is_final, "halted", s->has_chain_halted,
-                  "block", json_number(s->seen_block.n), "block_ms", (json_int_t)s->seen_time.ms,
-                  "put_back", s->is_put_back, "replaced", s->replaced, "restart", s->needs_restart);
-    if (json_save(agent_dir(agent), NAME, object, NULL))
-        return;
-    json_t *kept = json_load(agent_dir(agent), NAME);
-    if (!s->copy.content || (in_bool(kept, "final") && !s->is_final))
-        file_remove(agent_dir(agent), NAME);
-    json_decref(kept);
-}
-
-void guard_load_signing_copy(struct agent *agent)
-{
-    struct guard_signing *s = &agent->guard.signing;
-    json_t *kept = json_load(agent_dir(agent), NAME), *replaced = json_object_get(kept, "replaced");
-    s->copy = signing_state_from_json(json_incref(json_object_get(kept, "state")));
-    snprintf(s->owner.key, sizeof s->owner.key, "%s", in_text(kept, "key"));
-    snprintf(s->owner.network, sizeof s->owner.network, "%s", in_text(kept, "network"));
-    s->is_final = in_bool(kept, "final");
-    s->has_chain_halted = in_bool(kept, "halted");
-    s->seen_block = height_at((uint64_t)in_number(kept, "block"));
-    s->seen_time.ms = in_number(kept, "block_ms");
-    s->is_put_back = in_bool(kept, "put_back");
-    s->replaced = json_is_object(replaced) ? json_incref(replaced) : NULL;
-    s->needs_restart = in_bool(kept, "restart");
-    json_decref(kept);
-}
-
-/* Clears the note that the agent's copy was written over the node's signing state, and frees the
- * saved content of the file that it replaced. */
-static void forget_restoration(struct guard_signing *s)
-{
-    json_decref(s->replaced);
-    s->replaced = NULL;
-    s->is_put_back = false;
-}
-
-void guard_drop_signing_copy(struct agent *agent)
-{
-    struct guard_signing *s = &agent->guard.signing;
-    if (!s->copy.content)
-        return;
-    forget_restoration(s);
-    signing_state_clear(&s->copy);
-    s->is_final = s->has_chain_halted = false;
-    s->seen_block = HEIGHT_NONE;
-    save_signing_copy(agent);
-}
 
 /* --- facts about the node and the chain --- */
 
@@ -98,9 +35,7 @@ static void locate_signing_file(struct agent *agent)
     s->path = strdup(path);
 }
 
-/* Returns whether the node has certainly stopped. One that does not answer might still sign, unless
- * its driver knows that it has exited. */
-static bool is_node_down(const struct agent *agent)
+bool guard_is_node_down(const struct agent *agent)
 {
     enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_UNKNOWN;
     if (runtime_driver(agent->settings)->is_parent)
@@ -112,36 +47,30 @@ static bool is_node_down(const struct agent *agent)
     return has_ended && !node_progress_has_locked_databases(place_home(agent->settings));
 }
 
-/* Returns whether a block belongs to a network that was restarted after the copy was read. Times
- * only rise along a chain, so a lower block with a later time is of a different one. */
-static bool is_block_of_restarted_network(const struct guard_signing *s, uint64_t height,
-                                          int64_t time_ms)
+bool guard_is_node_seen_running(const struct agent *agent)
 {
-    return height > 0 && height <= s->seen_block.n && time_ms > s->seen_time.ms;
+    enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_UNKNOWN;
+    if (guard_is_node_down(agent))
+        return false;
+    return runtime_driver(agent->settings)->is_parent || health == RUNTIME_UP ||
+           agent->guard.progress.answers ||
+           node_progress_has_locked_databases(place_home(agent->settings));
 }
 
-/* Returns whether the network has started again from a lower height. Other nodes count only while
- * this one does not answer, and only if all of them agree. */
-static bool has_network_restarted(const struct agent *agent)
+/* Returns the latest verified block if it proves that the network has restarted since the copy was
+ * read, or else HEIGHT_NONE. Times only rise along a chain, so a lower block with a later time is of
+ * a different one. */
+static struct height find_block_of_restarted_network(const struct agent *agent)
 {
     const struct guard_signing *s = &agent->guard.signing;
-    const struct chain_comparison *all = chain_comparison(agent->chain);
-    const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
-    uint32_t answering = 0, later = 0;
-    if (view && is_block_of_restarted_network(s, view_head(view).n,
-                                              view_pulse(view, view_head(view))->time.ms))
-        return true;
-    for (uint32_t i = 0; i < all->count; i++) {
-        const struct chain_witness *one = &all->witnesses[i];
-        if (!one->answered || one->verdict == CHAIN_FOREIGN || one->status.latest_height == 0)
-            continue;
-        answering++;
-        later += is_block_of_restarted_network(s, (uint64_t)one->status.latest_height,
-                                               one->status.latest_time_ms);
-        if (i == 0)
-            break;
-    }
-    return answering > 0 && later == answering;
+    const struct view *view =
+        agent_is_ready(agent) && !agent->life.suspended ? agent_view(agent) : NULL;
+    struct height head = view ? view_head(view) : HEIGHT_NONE;
+    return head.n > 0 && head.n <= s->seen_block.n &&
+                   strcmp(agent->self.chain_id, agent->guard.key.chain_id) == 0 &&
+                   view_pulse(view, head)->time.ms > s->seen_time.ms
+               ? head
+               : HEIGHT_NONE;
 }
 
 /* Returns whether the chain has halted at the height of the copied signing state. A stalled node
@@ -152,6 +81,8 @@ static bool has_chain_halted_at_copy(const struct agent *agent)
     const struct guard_signing *s = &agent->guard.signing;
     enum verdict_chain chain = guard_judge_chain(agent);
     bool answers = agent->guard.progress.answers;
+    if (agent->life.suspended)
+        return s->has_chain_halted;
     bool might_have = chain == VERDICT_CHAIN_UNKNOWN && answers && guard_is_node_stalled(agent);
     if (chain == VERDICT_CHAIN_HALTED || might_have || agent->node.halted)
         return s->has_chain_halted || guard_chain_height(agent) <= s->copy.point.height + 1;
@@ -170,6 +101,64 @@ static void record_height_while_down(struct agent *agent, bool is_down)
         s->down_height = others->height;
 }
 
+/* --- whose signing state it is --- */
+
+/* Returns the key and the network in the node's home. What it does not tell is as before. */
+static struct signing_owner read_owner(const struct agent *agent)
+{
+    const struct signing_owner *before = &agent->guard.signing.owner;
+    struct signing_owner now = signing_owner_read(place_home(agent->settings));
+    if (!*now.key)
+        memcpy(now.key, before->key, sizeof now.key);
+    if (!*now.network)
+        memcpy(now.network, before->network, sizeof now.network);
+    return now;
+}
+
+/* Returns whether the node still runs on the copy's chain, while its home has the genesis of the
+ * next one already. */
+static bool is_node_on_copys_chain_only(const struct agent *agent, const struct signing_owner *now)
+{
+    char copys[CHAIN_ID_MAX], homes[CHAIN_ID_MAX];
+    signing_owner_get_chain_id(&agent->guard.signing.owner, copys);
+    signing_owner_get_chain_id(now, homes);
+    const struct chain_witness *own = &chain_comparison(agent->chain)->witnesses[0];
+    return *copys && strcmp(copys, homes) != 0 && !agent->life.suspended &&
+           !guard_is_node_down(agent) && own->answered && strcmp(own->status.chain_id, copys) == 0;
+}
+
+/* Takes up the copy for the node's key and chain id, if one of them has changed. No copy is lost by
+ * that: operators sync a node with a throwaway key, and networks return to their old chain. */
+static void select_signing_copy(struct agent *agent, const struct signing_state *file)
+{
+    const struct signing_owner now = read_owner(agent);
+    bool is_lower = signing_is_lower(file->point, agent->guard.signing.copy.point);
+    if (signing_compare_owners(&now, &agent->guard.signing.owner) == OWNER_OTHER &&
+        (is_lower || !is_node_on_copys_chain_only(agent, &now)))
+        guard_exchange_signing_copy(agent, &now, file->point.height);
+}
+
+/* Returns whether the genesis proves that the network has restarted under the copy's chain id. In an
+ * upgrade with a halt the old chain gets new geneses too, and its signing state counts through all. */
+static bool has_new_genesis(const struct agent *agent)
+{
+    const struct signing_owner now = read_owner(agent);
+    char chain_id[CHAIN_ID_MAX];
+    signing_owner_get_chain_id(&now, chain_id);
+    return signing_compare_owners(&now, &agent->guard.signing.owner) == OWNER_NEW_GENESIS &&
+           !(agent->life.suspended && strcmp(chain_id, agent->self.chain_id) == 0);
+}
+
+/* Returns whether the file is still as a previous key or chain has left it. It is the present one's
+ * once it has risen. */
+static bool is_file_inherited(struct guard_signing *s, const struct signing_state *file)
+{
+    if (s->is_file_inherited && file->point.height > s->inherited_height)
+        s->is_file_inherited = false;
+    s->inherited_height = file->point.height;
+    return s->is_file_inherited;
+}
+
 /* --- the copy --- */
 
 /* Makes the node's higher signing state the agent's copy. Takes ownership of the content of
@@ -178,8 +167,9 @@ static void raise_signing_copy(struct agent *agent, struct signing_state *file)
 {
     struct guard_signing *s = &agent->guard.signing;
     const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
-    if (!s->copy.content || !s->is_owner_current)
-        s->owner = signing_owner_read(place_home(agent->settings));
+    const struct signing_owner now = s->is_owner_current ? s->owner : read_owner(agent);
+    if (!s->is_owner_current && !is_node_on_copys_chain_only(agent, &now))
+        s->owner = now;
     s->is_owner_current = true;
     if (file->point.height != s->copy.point.height)
         s->has_chain_halted = false;
@@ -187,29 +177,49 @@ static void raise_signing_copy(struct agent *agent, struct signing_state *file)
         s->seen_block = view_head(view);
         s->seen_time = view_pulse(view, s->seen_block)->time;
     }
-    forget_restoration(s);
+    guard_forget_restoration(s);
     signing_state_clear(&s->copy);
     s->copy = *file;
     file->content = NULL;
 }
 
-/* Returns how the node's key and network differ from those for which the copy was made. The copy
- * says nothing about another key, but it is kept: operators sync a node with a throwaway key, and
- * then put the validator's back. */
-static enum signing_owner_change find_owner_change(const struct agent *agent)
+/* Returns whether the node's file is the copy that the agent has put back. */
+static bool is_file_put_back(const struct guard_signing *s, const struct signing_state *file)
 {
-    const struct signing_owner now = signing_owner_read(place_home(agent->settings));
-    return signing_compare_owners(&now, &agent->guard.signing.owner);
+    return s->is_put_back && !signing_is_lower(file->point, s->copy.point) &&
+           !signing_is_lower(s->copy.point, file->point);
 }
 
-/* Logs that the network has restarted, and discards the copy of the signing state. */
-static void reset_after_network_restart(struct agent *agent)
+/* Discards the copy. If it is in the node's place, the file that it replaced returns. If there was or
+ * is none, the node gets `fallback`, which can be NULL for a blank state. */
+static bool return_to_operators_file(struct agent *agent, const json_t *fallback,
+                                     struct fault *fault)
+{
+    struct guard_signing *s = &agent->guard.signing;
+    struct signing_state file;
+    bool is_read = signing_state_read(s->path, &file), is_missing = is_read && !file.content;
+    bool has_copy = is_read && is_file_put_back(s, &file);
+    signing_state_clear(&file);
+    if ((has_copy || is_missing) &&
+        !signing_state_write(s->path, has_copy && s->replaced ? s->replaced : fallback, fault))
+        return false;
+    s->needs_restart = has_copy && !guard_is_node_down(agent);
+    guard_drop_signing_copy(agent);
+    return true;
+}
+
+/* Discards the copy, since this block is of a network that has restarted. Only the operator gives
+ * the key a blank state, so a node without a file of its own signs from the next block. */
+static void reset_after_network_restart(struct agent *agent, struct height block)
 {
     struct fault fault;
+    json_t *at_block = json_pack("{s:o, s:i, s:i}", "height", json_sprintf("%" PRIu64, block.n),
+                                 "round", 0, "step", 0);
     agent_say(agent, LEVEL_UNUSUAL,
               "the network has restarted: the signing state from before that no longer counts");
-    if (!guard_reset_signing_state(agent, &fault))
+    if (!return_to_operators_file(agent, at_block, &fault))
         agent_say(agent, LEVEL_BROKEN, "%s", fault.text);
+    json_decref(at_block);
 }
 
 /* Returns whether a signing state lies far beyond both the copy and the chain. A version on trial
@@ -224,31 +234,42 @@ static bool is_implausible_height(const struct agent *agent, struct signing_poin
            point.height > guard_chain_height(agent) + FAR_BLOCKS;
 }
 
+/* Records whether the agent has seen the node's latest run. It has not if the file has risen while
+ * the node seemed down, or was replaced while no agent ran. */
+static void track_last_run(struct agent *agent, bool is_down, bool rises, bool is_lower)
+{
+    struct guard_signing *s = &agent->guard.signing;
+    if (guard_is_node_seen_running(agent))
+        s->was_running = s->has_seen_last_run = true;
+    else if (!s->was_running && (rises || (is_lower && s->read_ms == 0)))
+        s->has_seen_last_run = false;
+    s->was_running &= !is_down;
+}
+
 /* Reads the node's signing state, and makes it the agent's copy if it is higher and plausible.
- * Drops the copy if a running node has a lower state and a different network. Returns whether
- * the copy must be saved. */
+ * Drops the copy if a running node has a lower state and a new genesis. Returns whether the copy
+ * must be saved. */
 static bool update_copy_from_file(struct agent *agent, bool is_down)
 {
     struct guard_signing *s = &agent->guard.signing;
     struct signing_state file;
-    bool was_final = s->is_final, rises = false;
-    bool is_read = signing_state_read(s->path, &file);
-    if (file.content && is_implausible_height(agent, file.point)) {
+    bool was_final = s->is_final, is_read = signing_state_read(s->path, &file);
+    if (is_read && (!s->is_owner_current || signing_is_lower(file.point, s->copy.point)))
+        select_signing_copy(agent, &file);
+    bool is_made_up = file.content && is_implausible_height(agent, file.point);
+    if (is_made_up)
         s->made_up_height = file.point.height;
-        s->is_final = false;
-    } else if (file.content) {
-        if (signing_is_lower(file.point, s->copy.point) && !is_down &&
-            find_owner_change(agent) == OWNER_OTHER_NETWORK)
-            guard_drop_signing_copy(agent);
-        rises = signing_is_lower(s->copy.point, file.point);
-        if (!signing_is_lower(file.point, s->copy.point))
-            s->is_final = is_down;
-    }
-    s->is_file_lower = is_read && signing_is_lower(file.point, s->copy.point) &&
-                       find_owner_change(agent) != OWNER_OTHER_KEY;
+    if (file.content && signing_is_lower(file.point, s->copy.point) && !is_down &&
+        has_new_genesis(agent))
+        guard_drop_signing_copy(agent);
+    bool is_own = file.content && !is_file_inherited(s, &file) && !is_made_up;
+    bool rises = is_own && signing_is_lower(s->copy.point, file.point);
+    s->is_file_lower = is_read && signing_is_lower(file.point, s->copy.point);
+    track_last_run(agent, is_down, rises, s->is_file_lower);
     if (rises)
         raise_signing_copy(agent, &file);
-    s->is_final = s->is_final && is_down && s->copy.content;
+    s->is_final = (s->is_final || (is_own && !s->is_file_lower)) && !is_made_up && is_down &&
+                  s->has_seen_last_run && s->copy.content;
     s->read_ms = zclock_mono();
     signing_state_clear(&file);
     return rises || s->is_final != was_final;
@@ -257,36 +278,38 @@ static bool update_copy_from_file(struct agent *agent, bool is_down)
 void guard_poll_signing_state(struct agent *agent, bool at_once)
 {
     struct guard_signing *s = &agent->guard.signing;
-    if (!agent->runtime || agent->life.suspended)
+    if (!agent->runtime)
         return;
     if (s->found_ms == 0 || zclock_mono() - s->found_ms >= FIND_MS)
         locate_signing_file(agent);
     if (!s->path)
         return;
-    if (s->copy.content && has_network_restarted(agent))
-        reset_after_network_restart(agent);
+    struct height restarted =
+        s->copy.content ? find_block_of_restarted_network(agent) : HEIGHT_NONE;
+    if (restarted.n > 0)
+        reset_after_network_restart(agent, restarted);
     if (agent->guard.progress.answers && agent->node.step == STEP_NONE &&
         agent->guard.progress.rose_ms > s->read_ms + READ_MS / 2)
         s->was_stopped = false; /* someone else has started it */
-    bool is_down = is_node_down(agent), had_halted = s->has_chain_halted;
+    bool is_down = guard_is_node_down(agent), had_halted = s->has_chain_halted;
     bool is_due = at_once || is_down != s->was_down || !agent->guard.progress.answers ||
-                  s->read_ms == 0 || zclock_mono() - s->read_ms >= READ_MS;
+                  agent->life.suspended || s->read_ms == 0 || zclock_mono() - s->read_ms >= READ_MS;
     record_height_while_down(agent, is_down);
     bool has_changed = is_due && update_copy_from_file(agent, is_down);
     s->was_down = is_down;
     s->is_owner_current &= !is_down;
     s->has_chain_halted = s->copy.content && has_chain_halted_at_copy(agent);
     if (has_changed || s->has_chain_halted != had_halted)
-        save_signing_copy(agent);
+        guard_save_signing_copy(agent);
 }
 
 void guard_close_signing(struct agent *agent)
 {
     /* The node might have stopped with the agent. */
     struct guard_signing *s = &agent->guard.signing;
-    if (s->path && !agent->life.suspended && update_copy_from_file(agent, is_node_down(agent)))
-        save_signing_copy(agent);
-    forget_restoration(s);
+    if (s->path && update_copy_from_file(agent, guard_is_node_down(agent)))
+        guard_save_signing_copy(agent);
+    guard_forget_restoration(s);
     signing_state_clear(&s->copy);
     free(s->path);
     s->path = NULL;
@@ -299,20 +322,18 @@ struct signing_facts guard_gather_signing_facts(struct agent *agent)
     struct signing_state file;
     locate_signing_file(agent);
     guard_poll_signing_state(agent, true);
-    if (!s->path || agent->life.suspended || !signing_state_read(s->path, &file))
+    if (!s->path || !signing_state_read(s->path, &file))
         return (struct signing_facts){.is_guarded = false};
-    enum signing_owner_change change =
-        signing_is_lower(file.point, s->copy.point) ? find_owner_change(agent) : OWNER_SAME;
-    const struct signing_facts facts = {.is_guarded = change != OWNER_OTHER_KEY,
-                                        .file = file.point,
-                                        .copy = s->copy.point,
-                                        .is_copy_final = s->is_final,
-                                        .has_chain_halted = s->has_chain_halted,
-                                        .has_chain_passed =
-                                            s->down_height > 0 &&
-                                            others->height >= s->down_height + PASSED_BLOCKS &&
-                                            others->height > s->copy.point.height,
-                                        .has_network_restarted = change == OWNER_OTHER_NETWORK};
+    const struct signing_facts facts = {
+        .is_guarded = true,
+        .file = file.point,
+        .copy = s->copy.point,
+        .is_copy_final = s->is_final,
+        .has_chain_halted = s->has_chain_halted,
+        .has_chain_passed = s->down_height > 0 &&
+                            others->height >= s->down_height + PASSED_BLOCKS &&
+                            others->height > s->copy.point.height,
+        .has_network_restarted = s->is_file_lower && has_new_genesis(agent)};
     signing_state_clear(&file);
     return facts;
 }
@@ -324,10 +345,12 @@ bool guard_restore_signing_state(struct agent *agent, struct fault *fault)
     struct guard_signing *s = &agent->guard.signing;
     struct signing_state file;
     (void)!signing_state_read(s->path, &file);
-    forget_restoration(s);
+    guard_forget_restoration(s);
+    if (!s->is_final) /* what the node has signed beyond the copy is not foreign */
+        guard_settle_signatures(agent, guard_get_down_since(agent));
     s->is_put_back = true;
     s->replaced = file.content;
-    save_signing_copy(agent);
+    guard_save_signing_copy(agent);
     if (!signing_state_write(s->path, s->copy.content, fault))
         return fault_within(fault, "the validator's signing state cannot be put back");
     agent_say(
@@ -344,7 +367,7 @@ void guard_create_blank_signing_state(struct agent *agent)
     struct fault fault;
     if (!agent_is_follower(agent) || !s->path || disk_allows(s->path, F_OK) || errno != ENOENT)
         return;
-    if (s->copy.content && find_owner_change(agent) != OWNER_OTHER_KEY)
+    if (s->copy.content)
         return;
     if (signing_state_write(s->path, NULL, &fault))
         agent_say(
@@ -355,18 +378,7 @@ void guard_create_blank_signing_state(struct agent *agent)
 
 bool guard_reset_signing_state(struct agent *agent, struct fault *fault)
 {
-    struct guard_signing *s = &agent->guard.signing;
-    struct signing_state file;
-    bool is_read = signing_state_read(s->path, &file), is_missing = is_read && !file.content;
-    bool has_copy = is_read && s->is_put_back && !signing_is_lower(file.point, s->copy.point) &&
-                    !signing_is_lower(s->copy.point, file.point);
-    signing_state_clear(&file);
-    if ((has_copy || is_missing) &&
-        !signing_state_write(s->path, has_copy ? s->replaced : NULL, fault))
-        return false;
-    s->needs_restart = has_copy && !is_node_down(agent);
-    guard_drop_signing_copy(agent);
-    return true;
+    return return_to_operators_file(agent, NULL, fault);
 }
 
 void guard_note_start(void *owner)
@@ -374,8 +386,10 @@ void guard_note_start(void *owner)
     struct agent *agent = owner;
     struct guard_signing *s = &agent->guard.signing;
     bool has_changed = s->is_final || s->needs_restart;
+    guard_note_key_start(agent);
+    s->was_running = s->has_seen_last_run = true;
     s->is_final = s->needs_restart = s->was_stopped = s->is_owner_current = false;
     s->down_height = 0;
     if (has_changed)
-        save_signing_copy(agent);
+        guard_save_signing_copy(agent);
 }

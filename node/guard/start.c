@@ -119,15 +119,15 @@ static bool delay_start_if_too_early(struct agent *agent)
 
 void guard_add_start_facts(void *owner, struct start_facts *facts)
 {
-    /* An upgrade with a halt starts the node where no one has signed yet, under the rules of
-     * coord/UPGRADE.md. */
     struct agent *agent = owner;
     bool is_given_up = agent->guard.trial.record.stage == TRIAL_RETURNING;
+    facts->signing = guard_gather_signing_facts(agent);
+    if (agent->guard.key.scan)
+        guard_add_key_facts(agent, facts);
     if (agent->life.suspended)
-        return;
+        return; /* the rules of coord/UPGRADE.md decide the rest */
     facts->is_in_maintenance = agent_is_in_maintenance(agent);
     facts->is_change_unfinished |= is_given_up && agent->node.carried_step != STEP_RESTORE;
-    facts->signing = guard_gather_signing_facts(agent);
     facts->is_too_early = agent->node.step != STEP_NONE && delay_start_if_too_early(agent);
 }
 
@@ -148,5 +148,7 @@ bool guard_awaits_signing_choice(const struct agent *agent)
 {
     enum start_answer answer = agent->guard.answer;
     return (answer == START_NOT_BELOW_COPY || answer == START_NOT_BELOW_HALT) &&
-           !agent->guard.progress.answers && !agent_is_in_maintenance(agent);
+           (agent->life.suspended
+                ? guard_is_node_down(agent)
+                : !agent->guard.progress.answers && !agent_is_in_maintenance(agent));
 }

@@ -477,7 +477,7 @@ static bool is_step_overdue(struct agent *agent, const struct verdict_sight *sig
     bool can_return =
         step == STEP_REINIT ? *trial->record.version != '\0' : guard_can_roll_back(agent);
     bool migrates = step == STEP_START && !sight->has_backup && sight->works;
-    return can_return && !migrates && agent->guard.answer != START_NOT_YET &&
+    return can_return && !migrates && !start_is_delayed(agent->guard.answer) &&
            verdict_is_over_budget(&trial->record.account, &trial->evidence, sight);
 }
 
@@ -513,7 +513,7 @@ void guard_judge_trial(struct agent *agent, struct coord_node *node)
     node->final = has_reached_upgrade(agent) || trial->record.has_switched;
     node->young = node->unproven = true;
     if (agent_is_in_maintenance(agent) || guard_is_at_upgrade(agent) ||
-        guard_awaits_signing_choice(agent)) {
+        guard_awaits_signing_choice(agent) || guard_signs_elsewhere(agent)) {
         reset_evidence(agent);
         return;
     }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "node/base/disk.h"
@@ -14,10 +15,11 @@
 #include "node/home/places.h"
 #include "proto/base/input.h"
 #include "proto/base/json_file.h"
+#include "proto/base/utc.h"
 
 #define STATE_BYTES_MAX 16384
 #define LINKS_MAX 8
-#define KEY_HEAD_BYTES 80 /* the address is the first member, and ends before the keys begin */
+#define KEY_HEAD_BYTES 1024
 #define GENESIS_HEAD_BYTES 4096
 #define GENESIS_TAIL_BYTES ((size_t)256 << 10) /* in sorted files the members follow app_state */
 
@@ -87,7 +89,7 @@ void signing_state_clear(struct signing_state *state)
 static char *read_head_or_tail(const char *path, size_t size, bool is_tail)
 {
     char *text = calloc(1, size + 1);
-    int OPENED file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    int OPENED file = input_open(path, O_NONBLOCK);
     off_t from = is_tail && file >= 0 ? lseek(file, 0, SEEK_END) - (off_t)size : 0;
     assert(text);
     if (file >= 0 && pread(file, text, size, from > 0 ? from : 0) < 0)
@@ -104,10 +106,10 @@ static void append_json_member_value(const char *text, const char *name, char *o
         value = at += strlen(name);
     if (!value)
         return;
-    value += strspn(value, " \t\r\n:\"");
-    size_t length =
-        strspn(value, "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:+");
-    if (value[length] != '\0')
+    value += strspn(value, " \t\r\n:");
+    value += *value == '"';
+    size_t length = strcspn(value, value[-1] == '"' ? "\"" : " \t\r\n,}");
+    if (length > 0 && value[length] != '\0')
         snprintf(out + strlen(out), room - strlen(out), "%s%.*s", *out ? " " : "", (int)length,
                  value);
 }
@@ -130,29 +132,89 @@ static void append_network_identity(const char *path, char *out, size_t room)
     free(text);
 }
 
+/* Reads a key file up to the name of its private key, so that no secret gets into memory. The address comes before that. */
+static void read_public_part(const char *path, char text[KEY_HEAD_BYTES])
+{
+    static const char secret[] = "\"priv_key\"";
+    const size_t length = sizeof secret - 1;
+    int OPENED file = input_open(path, O_NONBLOCK);
+    memset(text, 0, KEY_HEAD_BYTES);
+    for (size_t used = 0; file >= 0 && used + length < KEY_HEAD_BYTES && !strstr(text, secret);) {
+        ssize_t count = read(file, text + used, length);
+        if (count <= 0)
+            break;
+        used += (size_t)count;
+    }
+}
+
 struct signing_owner signing_owner_read(const char *home)
 {
-    struct signing_owner owner = {"", ""};
-    char path[PLACE_MAX];
+    struct signing_owner owner = {.key = ""};
+    char path[PLACE_MAX], head[KEY_HEAD_BYTES];
     place_find_key_file(home, path);
-    char *head = read_head_or_tail(path, KEY_HEAD_BYTES, false);
+    read_public_part(path, head);
     append_json_member_value(head, "\"address\"", owner.key, sizeof owner.key);
-    free(head);
+    owner.is_key_of_other_kind = strstr(head, "PubKey") && !strstr(head, "PubKeyEd25519");
     place_find_genesis_file(home, path);
     append_network_identity(path, owner.network, sizeof owner.network);
     return owner;
 }
 
-/* Returns whether both texts are non-empty and differ. */
-static bool known_texts_differ(const char *one, const char *other)
+/* The values in an owner's `network`; 0 or "" where the genesis has none. */
+struct network_identity {
+    struct utc_time time;
+    char chain_id[CHAIN_ID_MAX];
+    uint64_t first_height;
+};
+
+static struct network_identity parse_network_identity(const char *text)
 {
-    return *one && *other && strcmp(one, other) != 0;
+    struct network_identity network = {.first_height = 0};
+    struct utc_time time;
+    size_t length = strcspn(text, " ");
+    if (utc_read(text, length, &time)) {
+        network.time = time;
+        text += length + (text[length] == ' ');
+    }
+    const char *last = strrchr(text, ' ');
+    uint64_t height;
+    length = strlen(text);
+    if (last && input_whole(last + 1, &height)) {
+        network.first_height = height > 0 ? height : 1; /* as CometBFT reads it */
+        length = (size_t)(last - text);
+    }
+    snprintf(network.chain_id, sizeof network.chain_id, "%.*s", (int)length, text);
+    return network;
+}
+
+void signing_owner_get_chain_id(const struct signing_owner *owner, char chain_id[CHAIN_ID_MAX])
+{
+    memcpy(chain_id, parse_network_identity(owner->network).chain_id, CHAIN_ID_MAX);
+}
+
+struct instant signing_owner_get_genesis_time(const struct signing_owner *owner)
+{
+    const struct utc_time time = parse_network_identity(owner->network).time;
+    return (struct instant){time.seconds * 1000 + time.nanos / 1000000};
+}
+
+static bool known_numbers_differ(int64_t one, int64_t other)
+{
+    return one != 0 && other != 0 && one != other;
 }
 
 enum signing_owner_change signing_compare_owners(const struct signing_owner *one,
                                                  const struct signing_owner *other)
 {
-    if (known_texts_differ(one->network, other->network))
-        return OWNER_OTHER_NETWORK;
-    return known_texts_differ(one->key, other->key) ? OWNER_OTHER_KEY : OWNER_SAME;
+    const struct network_identity a = parse_network_identity(one->network),
+                                  b = parse_network_identity(other->network);
+    if (*one->key && *other->key && strcasecmp(one->key, other->key) != 0)
+        return OWNER_OTHER;
+    if (*a.chain_id && *b.chain_id && strcmp(a.chain_id, b.chain_id) != 0)
+        return OWNER_OTHER;
+    /* Tools that rewrite a genesis can cut the fraction of its time. */
+    return known_numbers_differ(a.time.seconds, b.time.seconds) ||
+                   known_numbers_differ((int64_t)a.first_height, (int64_t)b.first_height)
+               ? OWNER_NEW_GENESIS
+               : OWNER_SAME;
 }

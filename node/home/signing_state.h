@@ -5,6 +5,7 @@
 
 #include <jansson.h>
 
+#include "coord/charter.h"
 #include "coord/start.h"
 #include "proto/base/fault.h"
 
@@ -16,8 +17,9 @@ struct signing_state {
 /* The validator key and the network to which a signing state belongs. A text is "" if its file does
  * not have it. */
 struct signing_owner {
-    char key[48];      /* the address in the key file */
-    char network[200]; /* the genesis' time, chain id and first height */
+    char key[48];              /* the address in the key file */
+    char network[200];         /* the genesis' time, chain id and first height */
+    bool is_key_of_other_kind; /* not ed25519 */
 };
 
 /* Parses the height, round and step of a signing state. Takes the reference to `content`, which can
@@ -38,12 +40,19 @@ void signing_state_clear(struct signing_state *state);
  * key, and only both ends of the genesis. */
 struct signing_owner signing_owner_read(const char *home);
 
+/* Writes the chain id of the owner's network; "" if it is not known. */
+void signing_owner_get_chain_id(const struct signing_owner *owner, char chain_id[CHAIN_ID_MAX]);
+
+/* Returns the time of the owner's genesis; 0 if it is not known. */
+struct instant signing_owner_get_genesis_time(const struct signing_owner *owner);
+
 enum signing_owner_change {
-    OWNER_SAME,      /* or it is not known to differ */
-    OWNER_OTHER_KEY, /* of the same network */
-    OWNER_OTHER_NETWORK,
+    OWNER_SAME,        /* or it is not known to differ */
+    OWNER_OTHER,       /* the key or the chain id differs, so their signing states are unrelated */
+    OWNER_NEW_GENESIS, /* of the same chain id, with a different time or first height */
 };
 
+/* Compares two owners by their values, however the genesis spells them. */
 enum signing_owner_change signing_compare_owners(const struct signing_owner *one,
                                                  const struct signing_owner *other);
 

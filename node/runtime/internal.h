@@ -69,4 +69,10 @@ extern const struct hooks runtime_step_hooks[], runtime_export_hooks;
 /* Calls the done() of a hook or command that has ended, with its stored result. */
 void runtime_tell_run(struct run *run);
 
+/* Makes the three durable, and then takes them. Returns false if the journal cannot be written. */
+MUST_CHECK bool runtime_save_note(struct runtime *runtime, const char *target, const char *previous,
+                                  const char *word);
+/* Takes them from the note of an earlier agent. */
+void runtime_read_note(struct runtime *runtime, const char *line);
+
 #endif

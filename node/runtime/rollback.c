@@ -526,6 +526,7 @@ void rollback_step(struct rollback *rollback, void *driver, const struct runtime
     if (job->step == STEP_START && rollback->signer_tick)
         wake_set(rollback->signer_tick, SIGNER_MS);
     if (job->step == STEP_STOP && !rollback->config->facts->trial &&
+        !rollback->config->facts->is_restart &&
         rollback->config->facts->backup != RUNTIME_BACKUP_SAME)
         rollback_forget(rollback);
     if (!has_to_stop_first(rollback)) {

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "node/base/wake.h"
-#include "node/runtime/journal_note.h"
 #include "node/runtime/hook_check.h"
 #include "node/home/places.h"
 #include "node/runtime/rollback.h"
@@ -18,90 +17,6 @@
 
 #define LEAVING_MS                                                                                 \
     10000 /* in which the processes of a node that was stopped let go of its databases */
-
-/* --- what is kept --- */
-
-static bool keep(struct runtime *runtime, const char *target, const char *previous,
-                 const char *word)
-{
-    char line[RUNTIME_KEPT_MAX], words[3][RUNTIME_TARGET_MAX];
-    int length = snprintf(line, sizeof line, "%s %s %s %s", runtime->driver->name,
-                          journal_note_encode_word(target, words[0]),
-                          journal_note_encode_word(previous, words[1]),
-                          journal_note_encode_word(word, words[2]));
-    assert(length < (int)sizeof line);
-    if (!runtime->config.keep(runtime->config.owner, line))
-        return false;
-    memmove(runtime->target, target, strlen(target) + 1);
-    memmove(runtime->previous, previous, strlen(previous) + 1);
-    memmove(runtime->word, word, strlen(word) + 1);
-    return true;
-}
-
-/* What another driver kept says nothing about this one's installation, but the target remains what was wished. */
-static void kept_read(struct runtime *runtime, const char *line)
-{
-    char name[16];
-    line = journal_note_decode_word(line, name, sizeof name);
-    line = journal_note_decode_word(line, runtime->target, sizeof runtime->target);
-    if (!runtime_target_is_valid(runtime->target))
-        runtime->target[0] = '\0';
-    if (strcmp(name, runtime->driver->name) != 0)
-        return;
-    line = journal_note_decode_word(line, runtime->previous, sizeof runtime->previous);
-    (void)journal_note_decode_word(line, runtime->word, sizeof runtime->word);
-}
-
-static bool aim(struct runtime *runtime, const char *target, const char *previous, const char *word,
-                struct fault *fault)
-{
-    if (!runtime_target_is_valid(target))
-        return fault_set(fault,
-                         "\"%.40s\" is not a target; expected the name of an upgrade or an image: "
-                         "one line of at most %d bytes",
-                         target, RUNTIME_TARGET_MAX - 1);
-    return keep(runtime, target, previous, word) ||
-           fault_set(fault, "the target cannot be stored: the journal cannot be written");
-}
-
-bool runtime_aim(struct runtime *runtime, const char *target, struct fault *fault)
-{
-
-    if (!aim(runtime, target, "", "", fault))
-        return false;
-    if (runtime->rollback)
-        rollback_forget(runtime->rollback);
-    return true;
-}
-
-bool runtime_aim_instead(struct runtime *runtime, const char *target, struct fault *fault)
-{
-
-    return aim(runtime, target, runtime->previous, runtime->word, fault);
-}
-
-const char *runtime_previous(const struct runtime *runtime)
-{
-    return runtime->previous;
-}
-
-const char *runtime_target(const struct runtime *runtime)
-{
-    return runtime->target;
-}
-
-bool runtime_keep(struct runtime *runtime, const char *word)
-{
-    assert(strlen(word) < RUNTIME_WORD_MAX && !strpbrk(word, " \n") &&
-           strcmp(word, VERSION_NAME_NONE) != 0);
-    return strcmp(word, runtime->word) == 0 ||
-           keep(runtime, runtime->target, runtime->previous, word);
-}
-
-const char *runtime_kept(const struct runtime *runtime)
-{
-    return runtime->word;
-}
 
 /* --- steps --- */
 
@@ -170,18 +85,21 @@ static bool step_note(struct runtime *runtime)
 {
     bool keeps_backup = /* whose name is this driver's word */
         runtime->driver->keeps_tree && runtime->config.facts->backup == RUNTIME_BACKUP_SAME;
+    if (runtime->config.facts->is_restart)
+        return true;
     if (runtime->job.step == STEP_STOP && !runtime->config.facts->trial && !keeps_backup &&
         (*runtime->previous || *runtime->word))
-        return keep(runtime, runtime->target, "", "");
+        return runtime_save_note(runtime, runtime->target, "", "");
     const char *installed = runtime_installed(runtime);
     if (runtime->job.step == STEP_REINIT && !*runtime->previous && *installed)
-        return keep(runtime, runtime->target, installed, runtime->word);
+        return runtime_save_note(runtime, runtime->target, installed, runtime->word);
     return true;
 }
 
 static void step_drive(struct runtime *runtime)
 {
-    bool asks = runtime->job.step == STEP_STOP && !runtime->job.upgrade && runtime->config.stays_ms;
+    bool asks = runtime->job.step == STEP_STOP && !runtime->job.upgrade &&
+                !runtime->job.is_urgent && runtime->config.stays_ms;
     int64_t stays_ms = asks ? runtime->config.stays_ms(runtime->config.owner) : 0;
     runtime->phase = stays_ms > 0 ? PHASE_STAYS : PHASE_DRIVER;
     if (stays_ms < 0)
@@ -207,7 +125,7 @@ static void on_pre(void *owner, bool ok, const char *text)
 static void step_begin(struct runtime *runtime)
 {
     enum setting pre = runtime_step_hooks[runtime->job.step].pre;
-    if (!has_hook(runtime, pre)) {
+    if (!has_hook(runtime, pre) || runtime->job.is_urgent) {
         step_drive(runtime);
         return;
     }
@@ -268,13 +186,13 @@ static bool may_go_on(struct runtime *runtime, enum phase waiting, bool asks)
     }
     if (answer != START_NOT_ON_DATA_IN_USE || runtime->refused_ms == 0)
         runtime->refused_ms = answer == START_NOT_ON_DATA_IN_USE ? zclock_mono() : 0;
-    if (answer != START_NOT_YET)
+    if (!start_is_delayed(answer))
         host_lock_release(&runtime->hold);
     runtime->phase = waiting;
     wake_set(runtime->wake, START_GATE_AGAIN_MS);
     if (runtime->refused_ms > 0 && zclock_mono() - runtime->refused_ms >= LEAVING_MS)
         step_end(runtime, false, why.text);
-    else if (answer != START_NOT_YET)
+    else if (!start_is_delayed(answer))
         runtime_progress(runtime, -1, "%s%s",
                          answer == START_NOT_WHILE_HELD ? "" : RUNTIME_NOT_STARTED, why.text);
     return false;
@@ -327,11 +245,26 @@ static void job_begin(struct runtime *runtime, const struct runtime_job *job)
 void runtime_step(struct runtime *runtime, enum coord_step_kind step)
 {
     const struct runtime_job job = {.step = step,
-                                    .target = runtime->target,
+                                    .target =
+                                        runtime->config.facts->is_restart ? "" : runtime->target,
                                     .previous = runtime->previous,
                                     .is_switch = runtime->config.facts->is_switch};
     if (step != STEP_NONE)
         job_begin(runtime, &job);
+}
+
+void runtime_stop_at_once(struct runtime *runtime)
+{
+    job_begin(runtime, &(struct runtime_job){.step = STEP_STOP,
+                                             .target = "",
+                                             .previous = runtime->previous,
+                                             .is_urgent = true});
+}
+
+void runtime_ask_gate_again(struct runtime *runtime)
+{
+    if (runtime->phase == PHASE_EARLY || runtime->phase == PHASE_GATE)
+        wake_set(runtime->wake, 0);
 }
 
 void runtime_upgrade(struct runtime *runtime, enum coord_step_kind step, const char *version,
@@ -534,7 +467,7 @@ struct runtime *runtime_create(const struct runtime_config *config, struct fault
     runtime->wake = wake_create(config->loop, on_wake, runtime);
     assert(runtime->dir);
     runtime->config.dir = runtime->dir;
-    kept_read(runtime, config->kept);
+    runtime_read_note(runtime, config->kept);
     runtime->rollback = rollback_create(runtime, driver, &runtime->config);
     if (!runtime->wake)
         (void)fault_set(fault, "the runtime cannot be begun: no more descriptors");

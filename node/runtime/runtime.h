@@ -95,7 +95,8 @@ struct runtime_facts {
     bool is_switch;                /* the step is one of the switch at a height, */
     char plan[RUNTIME_TARGET_MAX]; /* for this upgrade; "" if it only restarts the node */
     enum runtime_backup backup;
-    bool is_migrating;       /* the version on trial is busy, and has not opened its RPC yet */
+    bool is_restart;   /* the step only restarts the node: it has no target, and forgets nothing */
+    bool is_migrating; /* the version on trial is busy, and has not opened its RPC yet */
     bool is_switch_unproven; /* the version of an upgrade's height has not succeeded yet */
     bool is_in_sync;         /* the node follows the chain now */
     bool is_silent;          /* it does not answer, and its log shows no failure */
@@ -188,7 +189,13 @@ const char *runtime_previous(const struct runtime *runtime); /* "" for none */
 /* Carries out a step; STEP_NONE is none. A step under way must have ended. */
 void runtime_step(struct runtime *runtime, enum coord_step_kind step);
 
-/* The same as a part of an upgrade: of the program `version`, which is the one of before it if `back`. */
+/* Carries out the step STOP without hooks.pre_stop and without config.stays_ms(), since the node must not sign. */
+void runtime_stop_at_once(struct runtime *runtime);
+
+/* Has a step that waits for the start gate ask it now. */
+void runtime_ask_gate_again(struct runtime *runtime);
+
+/* Carries out a step as a part of an upgrade: of the program `version`, which is the one of before it if `back`. */
 void runtime_upgrade(struct runtime *runtime, enum coord_step_kind step, const char *version,
                      bool back);
 
@@ -262,6 +269,7 @@ struct runtime_job {
     const char *target, *previous; /* "" for none */
     bool upgrade, back;            /* runtime_upgrade(): target is a version */
     bool is_switch;                /* at an upgrade's height */
+    bool is_urgent;                /* runtime_stop_at_once() */
     bool only_starts;              /* the driver has done the rest of the step */
 };
 

@@ -20,6 +20,8 @@ static const char *const sentences[] = {
     [START_NOT_BELOW_COPY] =
         "its signing state is lower than it was, as after a snapshot, so it could sign a height twice",
     [START_NOT_YET] = "it would exit, because of its double_sign_check_height",
+    [START_NOT_AS_SECOND_SIGNER] = "its key has signed on a different host",
+    [START_NOT_BEFORE_EVIDENCE] = "other nodes are asked whether its key signs on a different host",
 };
 
 /* Sets in `facts` whether the databases are in use, a restore is unfinished, or the halt height is

@@ -5,12 +5,15 @@
 
 #include <jansson.h>
 
+#include "coord/key.h"
 #include "coord/start.h"
 #include "coord/verdict.h"
 #include "node/driver/node_log.h"
 #include "node/runtime/runtime.h"
 #include "node/home/signing_state.h"
 #include "node/runtime/node_progress.h"
+
+struct agent;
 
 #define GUARD_FAILED_MAX 8
 #define GUARD_HASH_MAX 64
@@ -55,7 +58,8 @@ struct guard_cause {
     size_t app_hash_size;
 };
 
-/* The highest signing state that the agent has seen (coord/start.h). */
+/* The highest signing state that the agent has seen of the node's present key and chain
+ * (coord/start.h). */
 struct guard_signing {
     struct signing_state copy; /* without content: there is none */
     struct signing_owner owner;
@@ -65,14 +69,51 @@ struct guard_signing {
     bool is_put_back;         /* the copy was restored, and the node has signed nothing since */
     json_t *replaced;         /* the file before that; NULL: it was missing */
     bool needs_restart;       /* the node runs on a state that no longer counts */
+    /* The file is still that of the previous key or chain, and has this height. */
+    bool is_file_inherited;
+    uint64_t inherited_height;
     /* These serve the reading of the node's file. */
     char *path; /* NULL: it is not guarded */
     int64_t found_ms, read_ms;
     bool was_down, was_stopped;
+    bool was_running;        /* and the file was not read since its exit */
+    bool has_seen_last_run;  /* nothing shows that the node has run unseen since */
     bool is_owner_current;   /* `owner` was read since the node's last start */
     bool is_file_lower;      /* than the copy, at the latest reading */
     uint64_t down_height;    /* of the chain when the node was first seen down */
     uint64_t made_up_height; /* in the state file of a version on trial; 0: none was seen */
+};
+
+/* What has shown that the node's key signs on a different host. */
+struct key_evidence {
+    bool is_open;
+    char key[2 * ADDRESS_SIZE + 1]; /* "": whichever the node has */
+    struct key_signature signature; /* the latest; height 0: there is none */
+    char member[200];               /* of the group, which ran with the key; "": none */
+};
+
+/* Whether the node's key signs elsewhere (coord/key.h). */
+struct guard_key {
+    /* These are stored. */
+    struct key_evidence evidence;
+    struct instant settled_until;
+    bool is_state_unused; /* the node signs, and the signing state in its home does not follow */
+    bool is_unsaved;
+    /* These serve the search. */
+    bool is_local; /* the node has a key, and no remote signer */
+    char address[2 * ADDRESS_SIZE + 1], chain_id[CHAIN_ID_MAX];
+    struct key_scan *scan;
+    struct wake *wake;
+    void (*on_evidence)(struct agent *agent);
+    bool is_searching, has_seen_node_run;
+    int64_t opened_ms, identified_ms, checked_ms;
+    int64_t ran_ms;        /* when the node was last not known to be down */
+    int64_t started_ms;    /* by the agent; 0: the search after that has ended */
+    int64_t stopped_ms;    /* by the agent, because of the evidence */
+    int64_t gate_asked_ms; /* when a start last asked, */
+    int64_t gate_since_ms; /* and since when it has been asking */
+    bool is_start_state_known;
+    struct signing_point state_at_start;
 };
 
 enum trial_stage {
@@ -127,8 +168,10 @@ struct guard_state {
     struct guard_progress progress;
     struct guard_cause cause;
     struct guard_signing signing;
+    struct guard_key key;
     struct guard_trial trial;
-    enum start_answer answer; /* to the latest question whether the node can start */
+    bool has_maintenance_mark; /* in agent.dir */
+    enum start_answer answer;  /* to the latest question whether the node can start */
 };
 
 #endif

@@ -359,7 +359,9 @@ void concerns_check_node(const struct agent *agent, struct concerns *all)
     concern_mark_known(all, MESSAGE_NODE, is_node_known_healthy(agent));
     check_agent_disk(agent, all);
     bool down = ours && status_explain_node_down(agent, false, &advice);
-    if (guard_awaits_signing_choice(agent))
+    if (guard_signs_elsewhere(agent))
+        concerns_report_key_elsewhere(agent, all);
+    else if (guard_awaits_signing_choice(agent))
         report_lowered_signing_state(agent, all);
     else if (has_logged_failure(agent))
         report_logged_failure(agent, all);

@@ -5,6 +5,7 @@
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
 #include "node/group/group.h"
+#include "node/guard/guard.h"
 #include "node/rollcall/rollcall.h"
 #include "node/status/follower.h"
 #include "node/status/status.h"
@@ -78,6 +79,8 @@ static const char *describe_state(const struct agent *agent, const struct valida
     };
     enum coord_state state = agent->core.memory.state;
     bool out = status->set == SET_OUT;
+    if (guard_signs_elsewhere(agent))
+        return "its node is not started, since its key has signed elsewhere";
     if (agent->node.restart.stage != RESTART_NONE)
         return "its node is being restarted, without a turn";
     if (agent->life.suspended)

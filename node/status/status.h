@@ -175,4 +175,12 @@ struct advice advise_outside_set(const struct agent *agent);
  * for any reason that can be jail or absence from the set, for which the core has only KIRA's words. */
 struct advice advise_on_core_reason(const struct agent *agent, enum coord_reason reason);
 
+/* --- concern_key.c: both need guard_signs_elsewhere() --- */
+
+/* Explains that the node's key signs elsewhere, and what the operator can do after this answer of
+ * key_judge_release(). */
+struct advice status_explain_key(const struct agent *agent, enum key_release release);
+/* Does the same for the answer that `stagger unpause` would get now. */
+struct advice status_advise_on_key(const struct agent *agent);
+
 #endif

@@ -46,6 +46,8 @@ stagger_pytest(test_proposals long 600 test_proposals.py)
 stagger_pytest(test_upgrade_migrates long 300 test_upgrade_script.py ONLY Migrates)
 stagger_pytest(test_upgrade_left_behind long 900 test_upgrade_left_behind.py)
 stagger_pytest(test_upgrade_supervised long 900 test_upgrade_supervised.py)
+stagger_pytest(test_second_signer run 600 test_second_signer.py ONLY Maintenance)
+stagger_pytest(test_second_signer_all long 1200 test_second_signer.py EXCEPT Maintenance)
 stagger_pytest(test_start_gate long 600 test_start_gate.py)
 stagger_pytest(test_upgrade_single_validator long 900 test_upgrade_single_validator.py)
 

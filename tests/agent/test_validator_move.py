@@ -102,13 +102,12 @@ class Move(unittest.TestCase):
         for folder in ("lib", "etc/stagger"):
             shutil.copytree(old.place / folder, new.place / folder, symlinks=True, dirs_exist_ok=True,
                             ignore=shutil.ignore_patterns("control"))
-        poll(lambda: "a different host signs with this validator's key" in new.does("stagger run --config /etc/stagger/agent.conf 2>&1 || true"),
-             "the copy is not started")
+        new.does("systemctl enable --now stagger")
+        poll(lambda: "its key signs elsewhere" in new.does("stagger status || true"), "the copy is not started")
         old.does("systemctl disable --now stagger; kill $(cut -d ' ' -f 2 /var/lib/node/stagger.pid); flock /var/lib/node/stagger.pid true")
-        mark = "/var/lib/stagger/signs-elsewhere"
-        self.assertIn(f"`rm {mark}`", new.does("stagger run --config /etc/stagger/agent.conf 2>&1 || true"))  # it may only be restarting
+        poll(lambda: "is not just restarting" in new.does("stagger status || true"), "silence starts nothing")
         shutil.copy(old.home / "data/priv_validator_state.json", new.home / "data")
-        new.does(f"rm {mark}; systemctl enable --now stagger")
+        new.does("stagger unpause")
         poll(lambda: "in the set and signing" in new.does("stagger status || true"), "the validator signs on the new host")
         heights = self.signed(net)
         self.assertEqual(len(heights), len(set(heights)), "a height was signed twice")

@@ -1,4 +1,4 @@
-/* Searches every history of a small host for a violation of what start_decide() and verdict_judge() promise. The worlds here know the
+/* Searches every history of a small host for a violation of what start_decide(), coord/key.h and verdict_judge() promise. The worlds here know the
  * truth, such as what the validator has really signed, and give the functions only what an agent could see of it.
  *
  * usage: host_search [PHASES]     how many phases a version's behaviour has; 3 by default
@@ -10,6 +10,9 @@
 
 #include "coord/start.h"
 #include "coord/verdict.h"
+#include "tests/model/key_search.h"
+
+#define KEY_EVENTS_MORE 4 /* than there are phases */
 
 static char history[400]; /* of the trial that is being played */
 
@@ -370,9 +373,12 @@ static void search_verdicts(int phases)
 
 int main(int argc, char **argv)
 {
+    int phases = argc > 1 ? (int)strtol(argv[1], NULL, 10) : 3;
     search_starts();
-    search_verdicts(argc > 1 ? (int)strtol(argv[1], NULL, 10) : 3);
-    printf("%zu hosts; %" PRIu64 " trials, of which %" PRIu64 " pass and %" PRIu64 " fail\n",
-           host_count, trial_count, passed_count, failed_count);
+    uint64_t key_count = key_search_run(phases + KEY_EVENTS_MORE);
+    search_verdicts(phases);
+    printf("%zu hosts; %" PRIu64 " histories with a spare; %" PRIu64 " trials, of which %" PRIu64
+           " pass and %" PRIu64 " fail\n",
+           host_count, key_count, trial_count, passed_count, failed_count);
     return passed_count > 0 && failed_count > 0 ? 0 : 1;
 }

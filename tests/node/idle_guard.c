@@ -38,6 +38,17 @@ void guard_note_start(void *a)
     (void)a;
 }
 
+bool guard_signs_elsewhere(const struct agent *a)
+{
+    (void)a;
+    return false;
+}
+
+void guard_mark_maintenance(struct agent *a)
+{
+    (void)a;
+}
+
 void guard_note_switch(struct agent *a)
 {
     (void)a;

@@ -41,5 +41,6 @@ stagger_pytest(real_agreed real 2400 test_agreed.py ${serial})
 stagger_pytest(real_trial real 900 test_trial.py ${serial})
 stagger_pytest(real_patches real 900 test_patches.py ${serial})
 stagger_pytest(real_alarm real 900 test_alarm.py ${serial})
+stagger_pytest(real_spare real 1800 test_spare.py ${serial})
 stagger_pytest(real_genesis real 1800 test_genesis.py ${serial}) # ten geneses, each made and started
 stagger_script(real_serf real 600 TOOLS gossip_node ${serial})

@@ -15,6 +15,7 @@ from tests.runbook.scenes_care import (
 )
 from tests.runbook.world import QUICK, Acts, SwitchableProxy, World, scene
 from tests.support.net import STAGGER, Devnet, poll
+from tests.support.spare import Spare
 from tests.support.wire import Account, balance_of, disable, enable, record_of, trustee
 
 # --- its node ---
@@ -108,6 +109,19 @@ def told_to_halt(world: World) -> Acts:
         program.write_text(good)
         settings.write_text("halt-height = 0\n")
     return {"take that out of": remove_halt_height}
+
+
+@scene("concerns_report_key_elsewhere", says="its key signs elsewhere", chains=("cosmos", "kira"))
+def spare_has_taken_over(world: World) -> Acts:
+    """The host has crashed, and boots after a spare has begun to sign."""
+    net = world.devnet()
+    agent = world.ready(0, world.in_its_hands())
+    agent.kill()
+    world.signal(0, signal.SIGKILL)
+    spare = world.stack.enter_context(Spare(net))
+    spare.start()
+    agent.start()
+    return {"stop the other node for good": spare.stop}
 
 
 @scene("report_lowered_signing_state", says="its signing state is lower than before", chains=("kira", "cosmos"))

@@ -25,7 +25,8 @@ class SystemdDriver(ScriptedDriver):
 
     async def install(self, first: Version) -> str:
         Path("/etc/systemd/system", UNIT).write_text(
-            f"[Service]\nExecStart={self.find_binary()} {' '.join(ARGUMENTS)}\nRestart=always\nRestartSec={RESTART_S}\nTimeoutStopSec=30\n")
+            f"[Service]\nExecStart={self.find_binary()} {' '.join(ARGUMENTS)}\nRestart=always\nRestartSec={RESTART_S}\nTimeoutStopSec=30\n" +
+            ("User=node\n" if self.nodes.disks.user.id else ""))
         Path("/run/dbus").mkdir()
         self.bus = Bus(self.answer_call)
         await self.bus.listen("/run/dbus/system_bus_socket")

@@ -1,0 +1,44 @@
+/* Decides whether the validator's key signs elsewhere; key.h has the rules. */
+#include "coord/key.h"
+
+/* Returns whether the signature was made before the node's latest start, and above its state then. That stays visible after the node has
+ * begun to sign. */
+static bool is_from_before_start(const struct key_own *own, struct key_signature signature)
+{
+    return signature.time.ms < own->started.ms &&
+           signing_is_lower(own->state_at_start, signature.point);
+}
+
+bool key_is_foreign(const struct key_own *own, struct key_signature signature)
+{
+    if (signature.time.ms <= own->settled_until.ms)
+        return false;
+    if (is_from_before_start(own, signature))
+        return true;
+    if (signature.point.height <= own->voting_at)
+        return false;
+    if (own->is_down && signature.time.ms > own->down_since.ms && !own->is_state_known)
+        return true;
+    if (!own->is_state_exact && signature.point.height <= own->state.height + 1)
+        return false;
+    return own->is_state_known && signing_is_lower(own->state, signature.point);
+}
+
+bool key_delays_start(const struct key_sight *sight, int64_t waited_ms, int64_t unwatched_ms)
+{
+    bool is_first = unwatched_ms >= 0 && unwatched_ms < KEY_FIRST_WAIT_MS;
+    if (is_first && sight->has_sources && (!sight->has_answer || sight->is_signing_now))
+        return true;
+    return sight->is_answer_due && waited_ms < KEY_WAIT_MS;
+}
+
+enum key_release key_judge_release(const struct key_sight *sight, bool is_forced)
+{
+    if (sight->has_twin)
+        return KEY_HAS_TWIN;
+    if (!sight->sees_new_blocks && sight->is_unasked)
+        return KEY_NOT_QUIET;
+    if (!sight->sees_new_blocks)
+        return is_forced ? KEY_RELEASED : KEY_NEEDS_FORCE;
+    return sight->quiet >= KEY_QUIET_BLOCKS ? KEY_RELEASED : KEY_NOT_QUIET;
+}

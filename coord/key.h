@@ -1,0 +1,77 @@
+/* Does the validator's key sign on a different host? Two nodes with one key cost the validator its stake, and it can never return. These
+ * rules give start_decide() (start.h) its facts for the invariant `one-signer`.
+ *
+ * A node writes its signing state before it sends a signature. So a signature in a block that is above that state was made elsewhere:
+ *
+ *     blocks          101  102  103  104  105  106
+ *     this key         x    x    .    .    x    x         105 and 106 are foreign
+ *     signing state         ^
+ *
+ *   K1 what was seen stays until the operator acts. Silence starts nothing, since a spare that only restarts is silent too.
+ *   K2 the operator's word counts after KEY_QUIET_BLOCKS without that signature. If no blocks can be seen, it needs force.
+ *   K3 without evidence the node starts, after a short wait for the nodes that could have some.
+ */
+#ifndef STAGGER_COORD_KEY_H
+#define STAGGER_COORD_KEY_H
+
+#include "coord/start.h"
+#include "coord/units.h"
+
+#define KEY_QUIET_BLOCKS 10
+#define KEY_FIRST_WAIT_MS 20000 /* from the agent's start, if it has not seen the node run */
+#define KEY_WAIT_MS 2000        /* for answers that are on their way */
+
+/* A vote of this key in a block's commit. */
+struct key_signature {
+    struct signing_point point;
+    struct instant time; /* as its signer has stated it */
+};
+
+/* What this node can have signed. Read it after the signature. */
+struct key_own {
+    /* False if no file shows how far the node has come: it is unreadable, unused, or was replaced. */
+    bool is_state_known;
+    struct signing_point state;
+    /* It was written since the host's boot. Otherwise a power cut might have taken the last height from it: a node syncs the file, but
+     * not its new name. */
+    bool is_state_exact;
+    uint64_t voting_at;        /* the height on which the running node votes; 0: none */
+    bool is_down;              /* for certain, */
+    struct instant down_since; /* and since this time at the latest */
+    struct instant
+        settled_until; /* the operator or a restart of the network has settled all earlier signatures */
+    /* The agent's latest start of the node, and the state then. The time is 0 if there was none, or that state was not known. */
+    struct instant started;
+    struct signing_point state_at_start;
+};
+
+/* Returns whether the signature cannot be one of this node. */
+bool key_is_foreign(const struct key_own *own, struct key_signature signature);
+
+/* What the nodes that the agent can ask have shown, apart from its own. */
+struct key_sight {
+    bool has_sources;     /* there are such nodes */
+    bool has_answer;      /* one has shown its latest blocks */
+    bool is_answer_due;   /* one is being asked, and has said nothing lately */
+    bool is_unasked;      /* one has neither answered nor failed yet */
+    bool is_signing_now;  /* the key is in the latest blocks, and they are new */
+    bool has_twin;        /* a member of the group runs with this key */
+    bool sees_new_blocks; /* the chain moves, */
+    uint32_t quiet;       /* and so many of its latest blocks have no foreign signature */
+};
+
+/* Returns whether a start has to wait for evidence. It has waited for `waited_ms`. `unwatched_ms` is the agent's age if it has never seen
+ * the node run, and negative otherwise: such a host can be a copy, whose original has signed nothing new yet. */
+bool key_delays_start(const struct key_sight *sight, int64_t waited_ms, int64_t unwatched_ms);
+
+enum key_release {
+    KEY_RELEASED,
+    KEY_HAS_TWIN,
+    KEY_NOT_QUIET,
+    KEY_NEEDS_FORCE,
+};
+
+/* Decides whether the operator's word lets the node start again, after its key has signed elsewhere. */
+enum key_release key_judge_release(const struct key_sight *sight, bool is_forced);
+
+#endif

@@ -1,0 +1,480 @@
+/* Searches the latest blocks of each source for signatures of one key (key_scan.h). */
+#include "node/guard/key_scan.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PRECOMMIT 3    /* the step of a commit's votes in a signing state */
+#define FRESH_MS 1500  /* a round that began so lately need not be repeated for a start */
+#define STILL_BLOCKS 5 /* after so long without a block, the chain does not count as moving */
+#define STILL_MS 5000
+#define NEW_BLOCK_MS 20000
+#define OWN_RECENT_MS 120000 /* a node that catches up shows older blocks too, which say nothing */
+#define OWN_HASTE_MS 100     /* from its last block to its first vote a node takes about a second */
+#define OWN_NEAR_MS 3600000  /* a node that is further behind is asked without haste */
+
+enum source_kind { SOURCE_OWN, SOURCE_OTHER, SOURCE_MEMBER };
+
+/* What a source has shown about the present target. Times are from zclock_mono(). */
+struct source_memory {
+    int64_t asked_ms;    /* when its latest round began, */
+    int64_t finished_ms; /* and the latest one that has ended */
+    bool has_answered;   /* in that one */
+    bool is_twin;
+    uint64_t head;
+    struct instant head_time;
+    int64_t rose_ms;
+    uint64_t read_to;    /* the latest complete commit that was searched */
+    uint64_t signed_at;  /* the latest commit with the key's address */
+    uint64_t foreign_at; /* the latest one whose signature is foreign */
+    uint32_t quiet;
+};
+
+struct source {
+    struct key_scan *scan;
+    enum source_kind kind;
+    char *url;       /* of the own node or a member */
+    struct rpc *rpc; /* for that URL, from its first use; or the agent's */
+    uint32_t endpoint;
+    bool has_no_commits; /* it refuses them, and gives blocks */
+    struct source_memory seen;
+    /* These serve the round in progress. */
+    struct rpc *called; /* NULL: there is no round */
+    uint64_t ticket;
+    uint64_t height;      /* of the commit that is asked for; 0: the latest */
+    struct commit commit; /* owned */
+    uint32_t index;       /* of the key in it */
+    char node_id[sizeof((struct reply_status *)NULL)->node_id];
+    bool was_own_silent; /* after this member had shown the key */
+};
+
+struct key_scan {
+    struct key_scan_config config;
+    char *ca_file;
+    int64_t timeout_ms;
+    struct key_target target;
+    struct key_scan_wish wish;
+    bool has_public_key;
+    uint8_t public_key[ED25519_KEY_SIZE];
+    uint32_t count;
+    struct source sources[]; /* the own node is the first */
+};
+
+static void ask_commit(struct source *source, uint64_t height);
+static void ask_member_status(struct source *source);
+
+/* --- calls --- */
+
+/* Returns the source's client, or NULL if its URL is not valid. The operator's own nodes each get one that uses no proxy. */
+static struct rpc *connect_source(struct source *source)
+{
+    const struct key_scan *scan = source->scan;
+    const char *urls[] = {source->url};
+    const struct rpc_config config = {.urls = urls,
+                                      .url_count = 1,
+                                      .begins_with_own = true,
+                                      .ca_file = scan->ca_file,
+                                      .timeout_ms = scan->timeout_ms};
+    struct fault unused;
+    if (!source->rpc)
+        source->rpc = rpc_create(scan->config.loop, &config, &unused);
+    return source->rpc;
+}
+
+static void drop_commit(struct source *source)
+{
+    free(source->commit.sigs);
+    source->commit = (struct commit){.sigs = NULL};
+}
+
+static void end_round(struct source *source, bool has_answered)
+{
+    drop_commit(source);
+    source->called = NULL;
+    source->seen.has_answered = has_answered;
+    source->seen.finished_ms = source->seen.asked_ms;
+    source->scan->config.round_ended(source->scan->config.owner);
+}
+
+/* Continues the round of `source` with a call to `asked`. Takes the reference to `params`. */
+static void call_node(struct source *source, struct source *asked, const char *method,
+                      json_t *params, rpc_done *done)
+{
+    source->called = connect_source(asked);
+    if (source->called) {
+        source->ticket = rpc_call(source->called, method, params, asked->endpoint, done, source);
+        return;
+    }
+    json_decref(params);
+    end_round(source, false);
+}
+
+static bool read_status(const struct rpc_answer *answer, struct reply_status *status)
+{
+    struct fault unused;
+    return answer->outcome == RPC_OK && reply_status(answer->result, status, &unused);
+}
+
+/* --- commits --- */
+
+/* Counts the commit that was searched, and asks for the next one or ends the round. The latest commit is still incomplete: it can show a
+ * signature, but not that there is none. */
+static void continue_with_next_commit(struct source *source)
+{
+    struct source_memory *seen = &source->seen;
+    uint64_t height = (uint64_t)source->commit.height, above = source->scan->wish.above;
+    if (height <= seen->foreign_at)
+        seen->quiet = 0;
+    else if (source->height > 0)
+        seen->quiet++;
+    if (source->height > 0)
+        seen->read_to = source->height;
+    uint64_t next = height_before(height_at(seen->head), KEY_QUIET_BLOCKS).n;
+    if (next <= above)
+        next = above + 1 < seen->head ? above + 1 : seen->head - 1;
+    if (next <= seen->read_to)
+        next = seen->read_to + 1;
+    else if (next > seen->read_to + 1)
+        seen->quiet = 0; /* blocks were skipped */
+    drop_commit(source);
+    if (next > 0 && next < seen->head)
+        ask_commit(source, next);
+    else
+        end_round(source, true);
+}
+
+/* Has the owner judge the verified signature, now that the own node has answered or not. */
+static void on_own_status_after_signature(void *owner, const struct rpc_answer *answer)
+{
+    struct source *source = owner;
+    const struct key_scan_config *config = &source->scan->config;
+    const struct commit *commit = &source->commit;
+    const struct key_signature signature = {
+        {(uint64_t)commit->height, (uint32_t)commit->round, PRECOMMIT},
+        {time_stamp_ms(&commit->sigs[source->index].time)}};
+    struct reply_status own;
+    if (config->judge(config->owner, signature, read_status(answer, &own) ? &own : NULL))
+        source->seen.foreign_at = signature.point.height;
+    continue_with_next_commit(source);
+}
+
+static bool is_signature_genuine(const struct source *source)
+{
+    const struct key_scan *scan = source->scan;
+    const struct commit_sig *sig = &source->commit.sigs[source->index];
+    uint8_t vote[COMMIT_VOTE_MAX];
+    if (scan->target.is_other_kind)
+        return true;
+    size_t size = commit_vote_bytes(&source->commit, scan->target.chain_id, source->index, vote);
+    return scan->has_public_key && sig->signature_size == ED25519_SIGNATURE_SIZE &&
+           ed25519_verify(scan->public_key, sig->signature, vote, size);
+}
+
+static void verify_signature(struct source *source)
+{
+    if (is_signature_genuine(source))
+        call_node(source, source->scan->sources, "status", NULL, on_own_status_after_signature);
+    else
+        continue_with_next_commit(source);
+}
+
+/* Takes the public key from a page of the validator set. It needs no trust, as the address is its hash. */
+static void on_validators(void *owner, const struct rpc_answer *answer)
+{
+    struct source *source = owner;
+    struct key_scan *scan = source->scan;
+    struct reply_validators page = {.count = 0};
+    struct fault unused;
+    if (answer->outcome == RPC_OK)
+        (void)!reply_validators(answer->result, &page, &unused);
+    for (uint32_t i = 0; i < page.count && !scan->has_public_key; i++) {
+        uint8_t address[ADDRESS_SIZE];
+        memcpy(scan->public_key, page.members[i].public_key, ED25519_KEY_SIZE);
+        member_address(scan->public_key, address);
+        scan->has_public_key = memcmp(address, scan->target.address, ADDRESS_SIZE) == 0;
+    }
+    reply_validators_destroy(&page);
+    if (scan->has_public_key)
+        verify_signature(source);
+    else
+        end_round(source, false);
+}
+
+/* Finds the key's vote in the source's commit. A vote for no block is a signature too. */
+static bool find_vote(struct source *source)
+{
+    for (source->index = 0; source->index < source->commit.count; source->index++) {
+        const struct commit_sig *sig = &source->commit.sigs[source->index];
+        if (sig->flag != COMMIT_ABSENT &&
+            memcmp(sig->address, source->scan->target.address, ADDRESS_SIZE) == 0)
+            return true;
+    }
+    return false;
+}
+
+static void search_commit(struct source *source)
+{
+    const struct key_scan *scan = source->scan;
+    uint64_t height = (uint64_t)source->commit.height;
+    bool has_vote = find_vote(source);
+    if (has_vote && height > source->seen.signed_at)
+        source->seen.signed_at = height;
+    if (!has_vote || height <= scan->wish.above || height <= source->seen.foreign_at)
+        continue_with_next_commit(source);
+    else if (scan->has_public_key || scan->target.is_other_kind)
+        verify_signature(source);
+    else
+        call_node(source, source, "validators",
+                  params_page(source->commit.height, source->index / REPLY_PAGE + 1),
+                  on_validators);
+}
+
+/* Reads a commit, or the last commit of a block, into source->commit. */
+static bool read_commit(struct source *source, const json_t *result, struct header *header)
+{
+    struct reply_block block;
+    struct block_id id;
+    struct fault unused;
+    if (!json_object_get(result, "block"))
+        return reply_header(result, header, &id, &source->commit, &unused);
+    if (!reply_block(result, &block, &unused))
+        return false;
+    *header = block.header;
+    source->commit = block.last_commit;
+    block.last_commit.sigs = NULL;
+    reply_block_destroy(&block);
+    return true;
+}
+
+/* Records the source's latest block. A source that has gone back is read from the beginning. */
+static void record_head(struct source *source, const struct header *header)
+{
+    struct source_memory *seen = &source->seen;
+    uint64_t head = (uint64_t)header->height;
+    if (head + KEY_QUIET_BLOCKS < seen->head)
+        *seen = (struct source_memory){.asked_ms = seen->asked_ms, .is_twin = seen->is_twin};
+    if (head <= seen->head)
+        return;
+    seen->head_time.ms = time_stamp_ms(&header->time);
+    if (seen->head > 0)
+        seen->rose_ms = zclock_mono();
+    seen->head = head;
+}
+
+static int64_t measure_head_age_ms(const struct source *source)
+{
+    return instant_since((struct instant){zclock_time()}, source->seen.head_time);
+}
+
+static void on_commit(void *owner, const struct rpc_answer *answer)
+{
+    struct source *source = owner;
+    struct header header;
+    bool is_read = answer->outcome == RPC_OK && read_commit(source, answer->result, &header);
+    if (!is_read && answer->outcome != RPC_FAILED && !source->has_no_commits) {
+        source->has_no_commits = true;
+        ask_commit(source, source->height);
+        return;
+    }
+    if (!is_read || strcmp(header.chain_id, source->scan->target.chain_id) != 0) {
+        source->has_no_commits = false;
+        end_round(source, source->height > 0); /* it need not keep earlier blocks */
+        return;
+    }
+    if (source->height == 0)
+        record_head(source, &header);
+    if (source->kind == SOURCE_OWN && measure_head_age_ms(source) > OWN_RECENT_MS)
+        end_round(source, true);
+    else
+        search_commit(source);
+}
+
+static void ask_commit(struct source *source, uint64_t height)
+{
+    uint64_t asked = height + source->has_no_commits; /* the next block has it */
+    source->height = height;
+    call_node(source, source, source->has_no_commits ? RPC_BLOCK_WITHOUT_TXS : "commit",
+              height > 0 ? params_height((int64_t)asked) : NULL, on_commit);
+}
+
+/* --- members with the same key --- */
+
+/* Passes a member with the key to the owner. If it does not count, it can be the own node, whose blocks are no outside view. */
+static void report_twin(struct source *source, bool does_own_answer)
+{
+    const struct key_scan_config *config = &source->scan->config;
+    source->seen.is_twin =
+        config->found_twin(config->owner, rpc_endpoint_url(source->rpc, 0), does_own_answer);
+    if (source->seen.is_twin)
+        ask_commit(source, 0);
+    else
+        end_round(source, false);
+}
+
+/* Tells a member with the key from the own node. If that does not answer, it might just have exited, so the member is asked again. */
+static void on_own_status_after_member(void *owner, const struct rpc_answer *answer)
+{
+    struct source *source = owner;
+    struct reply_status own;
+    source->was_own_silent = !read_status(answer, &own);
+    if (source->was_own_silent) {
+        ask_member_status(source);
+    } else if (!own.head_only && strcmp(own.node_id, source->node_id) != 0) {
+        report_twin(source, true);
+    } else {
+        source->seen.is_twin = false;
+        end_round(source, false);
+    }
+}
+
+static void on_member_status(void *owner, const struct rpc_answer *answer)
+{
+    struct source *source = owner;
+    const struct key_target *target = &source->scan->target;
+    struct reply_status status;
+    bool is_read = read_status(answer, &status) && strcmp(status.chain_id, target->chain_id) == 0;
+    if (is_read && memcmp(status.address, target->address, ADDRESS_SIZE) == 0) {
+        memcpy(source->node_id, status.node_id, sizeof source->node_id);
+        if (source->was_own_silent)
+            report_twin(source, false);
+        else
+            call_node(source, source->scan->sources, "status", NULL, on_own_status_after_member);
+        return;
+    }
+    source->seen.is_twin = false;
+    if (is_read)
+        ask_commit(source, 0);
+    else
+        end_round(source, false);
+}
+
+static void ask_member_status(struct source *source)
+{
+    call_node(source, source, "status", NULL, on_member_status);
+}
+
+/* --- rounds --- */
+
+static void begin_round_if_due(struct source *source, int64_t interval_ms)
+{
+    int64_t asked_ms = source->seen.asked_ms;
+    if (source->called || (asked_ms != 0 && zclock_mono() - asked_ms < interval_ms))
+        return;
+    source->seen.asked_ms = zclock_mono();
+    source->was_own_silent = false;
+    if (source->kind == SOURCE_MEMBER)
+        ask_member_status(source);
+    else
+        ask_commit(source, 0);
+}
+
+void key_scan_ask(struct key_scan *scan, const struct key_scan_wish *wish)
+{
+    struct source *own = scan->sources;
+    bool is_far_behind = own->seen.head > 0 && measure_head_age_ms(own) > OWN_NEAR_MS;
+    scan->wish = *wish;
+    for (uint32_t i = 1; i < scan->count; i++)
+        begin_round_if_due(&scan->sources[i], wish->interval_ms);
+    const struct key_sight sight = key_scan_summarize(scan);
+    if (wish->asks_own && !sight.has_answer)
+        begin_round_if_due(own, is_far_behind ? FRESH_MS : OWN_HASTE_MS);
+}
+
+/* Returns whether the source's chain has had a new block lately. A block's time is that of the previous block's votes, and serves until the
+ * source was seen to rise. */
+static bool shows_new_blocks(const struct source *source)
+{
+    const struct source_memory *seen = &source->seen;
+    int64_t blocks_ms = STILL_BLOCKS * source->scan->wish.pace_ms;
+    int64_t age_ms =
+        seen->rose_ms != 0 ? zclock_mono() - seen->rose_ms : measure_head_age_ms(source);
+    return seen->has_answered && age_ms < (blocks_ms > STILL_MS ? blocks_ms : STILL_MS);
+}
+
+struct key_sight key_scan_summarize(const struct key_scan *scan)
+{
+    struct key_sight sight = {.has_sources = scan->count > 1};
+    for (uint32_t i = 1; i < scan->count; i++) {
+        const struct source *source = &scan->sources[i];
+        const struct source_memory *seen = &source->seen;
+        bool is_fresh = seen->finished_ms != 0 && zclock_mono() - seen->finished_ms < FRESH_MS;
+        sight.has_answer |= seen->has_answered;
+        sight.is_answer_due |= source->called && !is_fresh;
+        sight.is_unasked |= seen->finished_ms == 0;
+        sight.has_twin |= seen->is_twin;
+        sight.is_signing_now |= seen->has_answered && seen->signed_at > 0 &&
+                                seen->signed_at + 1 >= seen->head &&
+                                measure_head_age_ms(source) < NEW_BLOCK_MS;
+        if (shows_new_blocks(source) && (!sight.sees_new_blocks || seen->quiet < sight.quiet)) {
+            sight.sees_new_blocks = true;
+            sight.quiet = seen->quiet;
+        }
+    }
+    return sight;
+}
+
+/* --- creation and destruction --- */
+
+static void cancel_round(struct source *source)
+{
+    if (source->called)
+        rpc_cancel(source->called, source->ticket);
+    source->called = NULL;
+    drop_commit(source);
+}
+
+void key_scan_aim(struct key_scan *scan, const struct key_target *target)
+{
+    scan->target = *target;
+    scan->has_public_key = false;
+    for (uint32_t i = 0; i < scan->count; i++) {
+        cancel_round(&scan->sources[i]);
+        scan->sources[i].seen = (struct source_memory){.head = 0};
+    }
+}
+
+static void add_direct_source(struct key_scan *scan, enum source_kind kind, const char *url)
+{
+    struct source *source = &scan->sources[scan->count++];
+    *source = (struct source){.scan = scan, .kind = kind, .url = strdup(url)};
+    assert(source->url);
+}
+
+struct key_scan *key_scan_create(const struct key_scan_config *config)
+{
+    const char *members[SETTINGS_LIST_MAX];
+    const char *ca_file = settings_text(config->settings, SETTING_CHAIN_CA_FILE);
+    uint32_t member_count = settings_list(config->settings, SETTING_GROUP_MEMBERS, members);
+    uint32_t endpoints = rpc_endpoint_count(config->rpc);
+    struct key_scan *scan =
+        calloc(1, sizeof *scan + (endpoints + member_count) * sizeof *scan->sources);
+    assert(scan);
+    scan->config = *config;
+    scan->ca_file = ca_file ? strdup(ca_file) : NULL;
+    scan->timeout_ms = settings_ms(config->settings, SETTING_CHAIN_TIMEOUT);
+    add_direct_source(scan, SOURCE_OWN, settings_text(config->settings, SETTING_CHAIN_NODE));
+    for (uint32_t i = 1; i < endpoints; i++)
+        scan->sources[scan->count++] =
+            (struct source){.scan = scan, .kind = SOURCE_OTHER, .rpc = config->rpc, .endpoint = i};
+    for (uint32_t i = 0; i < member_count; i++)
+        add_direct_source(scan, SOURCE_MEMBER, members[i]);
+    return scan;
+}
+
+void key_scan_destroy(struct key_scan **pointer)
+{
+    struct key_scan *scan = *pointer;
+    if (!scan)
+        return;
+    for (uint32_t i = 0; i < scan->count; i++)
+        cancel_round(&scan->sources[i]);
+    for (uint32_t i = 0; i < scan->count; i++) {
+        if (scan->sources[i].kind != SOURCE_OTHER)
+            rpc_destroy(&scan->sources[i].rpc);
+        free(scan->sources[i].url);
+    }
+    free(scan->ca_file);
+    free(scan);
+    *pointer = NULL;
+}

@@ -1,0 +1,62 @@
+/* Searches the latest blocks for signatures of one key. It needs neither the feed nor the journal, so it works before a node's first start.
+ *
+ * A source is the agent's own node, a node of chain.others, or a member of the group. Each is asked by itself, so that none can hide what
+ * another one shows. One round with a source:
+ *
+ *     status (members) --> latest commit --> the commits before it that are new, ten at most
+ *         |                      |
+ *         | has the key          | has the key's address --> the public key, once --> verified?
+ *         v                      v
+ *     status of the own node, which is asked afterwards --> found_twin(), judge()
+ */
+#ifndef STAGGER_NODE_GUARD_KEY_SCAN_H
+#define STAGGER_NODE_GUARD_KEY_SCAN_H
+
+#include "coord/key.h"
+#include "node/rpc/reply.h"
+#include "node/rpc/rpc.h"
+#include "node/settings/settings.h"
+
+struct key_scan;
+
+/* The key and the chain that are searched. */
+struct key_target {
+    uint8_t address[ADDRESS_SIZE];
+    bool is_other_kind; /* not ed25519: its signatures cannot be verified, and are believed */
+    char chain_id[HEADER_CHAIN_ID_MAX];
+};
+
+struct key_scan_config {
+    zloop_t *loop;                   /* borrowed, as is rpc */
+    struct rpc *rpc;                 /* its endpoints from 1 are chain.others */
+    const struct settings *settings; /* only read in key_scan_create() */
+    void *owner;
+    /* Returns whether a signature is foreign. `own` is the own node's status after it; NULL if that does not answer. */
+    bool (*judge)(void *owner, struct key_signature signature, const struct reply_status *own);
+    /* Returns whether a member with this key counts as a second node. If the own node does not answer, the member might be that node. */
+    bool (*found_twin)(void *owner, const char *url, bool does_own_answer);
+    void (*round_ended)(void *owner);
+};
+
+/* What a round is asked for. */
+struct key_scan_wish {
+    uint64_t above;      /* signatures up to this height need no judging */
+    int64_t pace_ms;     /* between two blocks */
+    int64_t interval_ms; /* a source whose latest round began within this time is left alone */
+    bool asks_own;       /* the own node is a source if no other one answers */
+};
+
+struct key_scan *key_scan_create(const struct key_scan_config *config);
+/* Drops the calls in progress. Do not call it from the loop, and call it before config.rpc is destroyed. */
+void key_scan_destroy(struct key_scan **scan);
+
+/* Forgets all that was seen, and searches for this target from now on. */
+void key_scan_aim(struct key_scan *scan, const struct key_target *target);
+
+/* Begins a round with each source for which one is due. */
+void key_scan_ask(struct key_scan *scan, const struct key_scan_wish *wish);
+
+/* Returns what the sources other than the own node have shown. */
+struct key_sight key_scan_summarize(const struct key_scan *scan);
+
+#endif

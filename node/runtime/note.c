@@ -1,0 +1,89 @@
+/* Keeps what the runtime must know after a crash, as one note in the journal: the target, the
+ * previous version and the driver's word (runtime.h). */
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "node/runtime/internal.h"
+#include "node/runtime/journal_note.h"
+#include "node/runtime/rollback.h"
+
+bool runtime_save_note(struct runtime *runtime, const char *target, const char *previous,
+                       const char *word)
+{
+    char line[RUNTIME_KEPT_MAX], words[3][RUNTIME_TARGET_MAX];
+    int length = snprintf(line, sizeof line, "%s %s %s %s", runtime->driver->name,
+                          journal_note_encode_word(target, words[0]),
+                          journal_note_encode_word(previous, words[1]),
+                          journal_note_encode_word(word, words[2]));
+    assert(length < (int)sizeof line);
+    if (!runtime->config.keep(runtime->config.owner, line))
+        return false;
+    memmove(runtime->target, target, strlen(target) + 1);
+    memmove(runtime->previous, previous, strlen(previous) + 1);
+    memmove(runtime->word, word, strlen(word) + 1);
+    return true;
+}
+
+/* What another driver kept says nothing about this one's installation, but the target remains what was wished. */
+void runtime_read_note(struct runtime *runtime, const char *line)
+{
+    char name[16];
+    line = journal_note_decode_word(line, name, sizeof name);
+    line = journal_note_decode_word(line, runtime->target, sizeof runtime->target);
+    if (!runtime_target_is_valid(runtime->target))
+        runtime->target[0] = '\0';
+    if (strcmp(name, runtime->driver->name) != 0)
+        return;
+    line = journal_note_decode_word(line, runtime->previous, sizeof runtime->previous);
+    (void)journal_note_decode_word(line, runtime->word, sizeof runtime->word);
+}
+
+static bool set_target(struct runtime *runtime, const char *target, const char *previous,
+                       const char *word, struct fault *fault)
+{
+    if (!runtime_target_is_valid(target))
+        return fault_set(fault,
+                         "\"%.40s\" is not a target; expected the name of an upgrade or an image: "
+                         "one line of at most %d bytes",
+                         target, RUNTIME_TARGET_MAX - 1);
+    return runtime_save_note(runtime, target, previous, word) ||
+           fault_set(fault, "the target cannot be stored: the journal cannot be written");
+}
+
+bool runtime_aim(struct runtime *runtime, const char *target, struct fault *fault)
+{
+    if (!set_target(runtime, target, "", "", fault))
+        return false;
+    if (runtime->rollback)
+        rollback_forget(runtime->rollback);
+    return true;
+}
+
+bool runtime_aim_instead(struct runtime *runtime, const char *target, struct fault *fault)
+{
+    return set_target(runtime, target, runtime->previous, runtime->word, fault);
+}
+
+const char *runtime_previous(const struct runtime *runtime)
+{
+    return runtime->previous;
+}
+
+const char *runtime_target(const struct runtime *runtime)
+{
+    return runtime->target;
+}
+
+bool runtime_keep(struct runtime *runtime, const char *word)
+{
+    assert(strlen(word) < RUNTIME_WORD_MAX && !strpbrk(word, " \n") &&
+           strcmp(word, VERSION_NAME_NONE) != 0);
+    return strcmp(word, runtime->word) == 0 ||
+           runtime_save_note(runtime, runtime->target, runtime->previous, word);
+}
+
+const char *runtime_kept(const struct runtime *runtime)
+{
+    return runtime->word;
+}

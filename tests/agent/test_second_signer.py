@@ -1,0 +1,328 @@
+"""Tests that no node starts while its key signs on a spare, and what the agent remembers of its signing state, on a Cosmos devnet."""
+import base64
+import json
+import signal
+import unittest
+
+from tests.runbook.world import World
+from tests.support.agent_case import Proxy
+from tests.support.net import STAGGER, need_stagger
+from tests.support.spare import STATE, Spare, read_signed_height
+
+REFUSED = 2
+BLANK = '{"height": "0", "round": 0, "step": 0}'
+
+
+def setUpModule():
+    need_stagger()
+
+
+class Case(unittest.TestCase):
+    """The agent runs node 0, which notes its signing state at each start."""
+
+    def choose_settings(self):
+        return {}
+
+    def setUp(self):
+        self.world = self.enterContext(World("cosmos"))
+        self.net = self.world.devnet()
+        self.home, self.spare = self.net.home_of(0), self.enterContext(Spare(self.net))
+        settings = self.world.in_its_hands()
+        program, self.starts = self.world.program_of(0), self.net.home / "starts"
+        first, rest = program.read_text().split("\n", 1)
+        program.write_text(f'{first}\n[ "$1" != start ] || {{ tr -d "\\n" <{self.home / STATE}; echo; }} >>{self.starts}\n{rest}')
+        self.starts.touch()
+        self.agent = self.world.agent(0, {**settings, **self.choose_settings()})
+        self.begin()
+        self.await_signing()
+
+    def begin(self):
+        self.agent.start()
+
+    def count_starts(self):
+        return len(self.starts.read_text().splitlines())
+
+    def get_started_height(self):
+        return int(json.loads(self.starts.read_text().splitlines()[-1])["height"])
+
+    def await_signing(self):
+        since = self.world.head()
+        self.agent.asked(lambda: self.net.pid(0) and self.world.signs(since) and self.agent.status()["stage"] == "running" and
+                         (self.agent.dir / "signing-state.json").exists(), "the node signs")
+
+    def pause(self):
+        """It is refused until the other three count as live."""
+        self.agent.asked(lambda: self.agent.command("pause", "--force", "--reason", "work", "--wait")[0] == 0, "the pause")
+
+    def kill_host(self):
+        self.agent.kill()
+        self.world.signal(0, signal.SIGKILL)
+        self.world.until(lambda: not self.net.pid(0), "the node is gone")
+
+    def await_alarm(self, words="elsewhere"):
+        def find(status):
+            return next((one for one in status["concerns"] if words in one["text"] and one["level"] == "critical"), None)
+        return find(self.agent.until(find, f"the alarm says: {words}"))
+
+    def does_node_answer(self):
+        return bool(self.net.answers(0))
+
+    def assert_stays_down(self, starts):
+        self.net.next_blocks(6, 1)
+        self.assertEqual((self.count_starts(), self.does_node_answer()), (starts, False), self.agent.tail())
+
+    def release(self):
+        self.spare.stop()
+        self.assertEqual(self.await_alarm("is silent now")["remedy_words"][:2], ["stagger", "unpause"])
+        status, said = self.agent.command("unpause")
+        self.assertEqual(status, 0, said)
+        self.await_signing()
+        self.assertNotIn("elsewhere", self.agent.command("status")[1])
+
+
+class Maintenance(Case):
+    def test_no_command_starts_it_next_to_the_spare(self):
+        self.pause()
+        self.spare.start()
+        self.await_alarm("its key signs elsewhere")
+        self.assertNotIn("stagger unpause", self.agent.command("status")[1])
+        for words in (("unpause",), ("unpause", "--force"), ("reboot", "--end-maintenance"), ("reboot", "--now")):
+            self.assertEqual(self.agent.command(*words)[0], REFUSED, words)
+        self.assert_stays_down(1)
+        self.release()
+
+    def test_a_final_signing_state_is_no_evidence(self):
+        self.agent.kill()
+        self.world.signal(0, signal.SIGKILL)
+        self.spare.start()
+        self.spare.stop()
+        (self.home / STATE).write_text((self.spare.home / STATE).read_text())
+        self.agent.start()
+        self.await_signing()
+        self.assertNotIn("a different host signs", self.agent.log())
+
+    def test_it_outlives_a_damaged_journal(self):
+        self.pause()
+        self.agent.stop()
+        with (self.agent.dir / "journal").open("r+b") as journal:
+            journal.seek(12300)
+            journal.write(b"damaged")
+        self.agent.start()
+        self.agent.says("stays so until `stagger unpause`")
+        self.agent.until(lambda status: status.get("state") == "OFFLINE" and status["operator_reason"] == "work", "it is in maintenance")
+        self.assert_stays_down(1)
+        self.assertEqual(self.agent.command("unpause")[0], 0)
+        self.await_signing()
+        self.assertFalse((self.agent.dir / "maintenance.json").exists())
+
+
+class Boot(Case):
+    def boot_next_to_spare(self):
+        self.kill_host()
+        self.spare.start()
+        self.agent.start()
+        self.await_alarm()
+
+    def test_silence_starts_nothing(self):
+        self.boot_next_to_spare()
+        self.spare.stop()
+        self.await_alarm("is silent now")
+        self.agent.kill()
+        self.agent.start()
+        self.await_alarm("is silent now")
+        self.assert_stays_down(1)
+        self.release()
+
+    def test_a_halt_needs_force(self):
+        self.boot_next_to_spare()
+        self.net.node("stop", 3)
+        self.spare.stop()
+        self.await_alarm("`stagger unpause --force`")
+        self.assertEqual((self.agent.command("unpause")[0], self.count_starts()), (REFUSED, 1))
+        (self.home / STATE).write_text((self.spare.home / STATE).read_text())
+        self.assertEqual(self.agent.command("unpause", "--force")[0], 0)
+        self.await_signing()
+
+    def test_the_mark_of_an_earlier_release(self):
+        self.kill_host()
+        (self.agent.dir / "signs-elsewhere").touch()
+        self.agent.start()
+        self.await_alarm()
+        self.assert_stays_down(1)
+        self.release()
+
+    def test_a_throwaway_key_starts(self):
+        self.boot_next_to_spare()
+        self.agent.kill()
+        key = self.home / "config/priv_validator_key.json"
+        key.write_text(key.read_text().replace(self.net.address(0), "AB" * 20))
+        self.agent.start()
+        self.agent.asked(lambda: self.count_starts() > 1, "the node starts")
+
+    def test_others_that_do_not_answer_keep_no_node_down(self):
+        self.kill_host()
+        self.agent.write(chain__others="http://127.0.0.1:1")
+        self.agent.start()
+        self.await_signing()
+
+
+class OnlyAGroup(Case):
+    def choose_settings(self):
+        return {"chain.others": None}
+
+    def join_group(self, *urls):
+        self.kill_host()
+        self.spare.start()
+        self.agent.write(group__members=", ".join((self.net.urls[0], *urls)))
+        self.agent.start()
+
+    def test_a_member_has_the_key(self):
+        self.join_group(self.spare.url, self.net.urls[1])
+        self.await_alarm(self.spare.url)
+        self.assert_stays_down(1)
+        self.release()
+
+    def test_a_member_shows_the_blocks(self):
+        self.join_group(self.net.urls[1], self.net.urls[2])
+        self.await_alarm("(block ")
+        self.assert_stays_down(1)
+
+
+class OnlyItsNode(Case):
+    def choose_settings(self):
+        return {"chain.others": None}
+
+    def test_the_node_is_stopped_at_a_foreign_signature(self):
+        self.assertIn("set chain.others, a group, or double_sign_check_height", self.agent.command("run", "--check-config")[1])
+        self.kill_host()
+        self.spare.start()
+        self.spare.stop()
+        self.agent.start()
+        self.await_alarm("`stagger unpause --force`")
+        self.agent.asked(lambda: not self.net.pid(0), "the node is stopped")
+        self.assert_stays_down(2)
+        self.assertEqual(self.agent.command("unpause", "--force")[0], 0)
+        self.await_signing()
+
+
+class Commands(Case):
+    """The devnet supervises the node, as systemd or Docker would."""
+
+    def choose_settings(self):
+        node = f"{STAGGER} devnet node {{}} 0 --dir {self.net.dir}"
+        return {"runtime.driver": "command", "process.name": None, "process.args": None, "process.restart": None,
+                "command.stop": node.format("stop"), "command.start": node.format("start")}
+
+    def begin(self):
+        self.net.node("start", 0)
+        super().begin()
+
+    def test_a_node_that_someone_else_starts_is_stopped(self):
+        self.pause()
+        self.spare.start()
+        self.await_alarm()
+        self.spare.stop()
+        self.net.node("start", 0)
+        self.agent.says("is stopped at once")
+        self.agent.asked(lambda: not self.net.pid(0), "the node is stopped")
+        self.release()
+
+    def test_a_node_that_was_down_is_started_by_the_release(self):
+        self.pause()  # after a first turn, the agent no longer starts a node that someone has stopped
+        self.assertEqual(self.agent.command("unpause", "--wait")[0], 0)
+        self.await_signing()
+        self.net.node("stop", 0)
+        self.spare.start()
+        self.await_alarm()
+        self.release()
+
+    def test_a_home_that_the_node_does_not_use_is_no_evidence(self):
+        stale = self.net.home / "stale"
+        for name in ("config/priv_validator_key.json", "config/genesis.json", STATE):
+            (stale / name).parent.mkdir(parents=True, exist_ok=True)
+            (stale / name).write_bytes((self.home / name).read_bytes())
+        self.world.change(process__home=stale)
+        self.agent.asked(lambda: (self.agent.dir / "key.json").exists(), "the agent notices")
+        self.pause()
+        self.assertEqual(self.agent.command("unpause")[0], 0)
+        self.await_signing()
+        self.assertNotIn("a different host signs", self.agent.log())
+
+
+class Liar(Case):
+    """chain.others is one node, whose answers the test can change."""
+
+    def choose_settings(self):
+        self.proxy = self.enterContext(Proxy(self.net.urls[1]))
+        return {"chain.others": self.proxy.here}
+
+    def test_a_made_up_signature_is_no_evidence(self):
+        def add_signature(_, result):
+            for vote in result["signed_header"]["commit"]["signatures"]:
+                if vote["block_id_flag"] == 1:
+                    vote.update(block_id_flag=2, validator_address=self.net.address(0), timestamp=result["signed_header"]["header"]["time"],
+                                signature=base64.b64encode(bytes(64)).decode())
+                    forged.append(vote)
+            return result
+        forged = []
+        self.pause()
+        self.proxy.changes["commit"] = add_signature
+        self.world.until(lambda: len(forged) > 8, "the agent has read forged commits")
+        self.assertEqual(self.agent.command("unpause")[0], 0)
+        self.await_signing()
+
+    def test_a_status_proves_no_restart(self):
+        def lower_height(_, result):
+            result["sync_info"]["latest_block_height"] = "2"
+            told.append(result)
+            return result
+        told = []
+        self.pause()
+        own = read_signed_height(self.home)
+        (self.home / STATE).unlink()
+        self.proxy.changes["status"] = lower_height
+        self.world.until(lambda: len(told) > 8, "the agent has heard the lower height")
+        del self.proxy.changes["status"]
+        self.assertEqual(self.agent.command("unpause")[0], 0)
+        self.await_signing()
+        self.assertEqual(self.get_started_height(), own)
+
+
+class Copies(Case):
+    def choose_settings(self):
+        return {"chain.others": None}
+
+    def change_genesis(self, **members):
+        path = self.home / "config/genesis.json"
+        before = path.read_text()
+        path.write_text(json.dumps(json.loads(before) | members, indent=1, sort_keys=True))
+        return lambda: path.write_text(before)
+
+    def test_a_genesis_in_other_words_is_the_same(self):
+        self.pause()
+        own, genesis = read_signed_height(self.home), json.loads((self.home / "config/genesis.json").read_text())
+        self.change_genesis(genesis_time=genesis["genesis_time"].replace("Z", "+00:00"), initial_height=int(genesis["initial_height"]))
+        (self.home / STATE).write_text(BLANK)
+        self.assertEqual(self.agent.command("unpause")[0], 0)
+        self.agent.asked(lambda: self.count_starts() > 1, "the node starts")
+        self.assertEqual(self.get_started_height(), own)
+
+    def test_the_copy_outlasts_a_different_chain(self):
+        self.pause()
+        own, undo = read_signed_height(self.home), self.change_genesis(chain_id="trial-1")
+        (self.home / STATE).write_text(BLANK)
+        self.agent.asked(lambda: "trial-1" in (self.agent.dir / "signing-state.json").read_text(), "the agent sees the other chain")
+        self.agent.stop()
+        undo()
+        self.agent.start()
+        self.agent.asked(lambda: self.agent.command("unpause")[0] == 0, "the maintenance ends")
+        self.assertIn(f"of height {own}", self.await_alarm("lower than before")["text"])
+
+    def test_a_copy_is_not_final_after_a_time_without_an_agent(self):
+        self.pause()
+        self.agent.stop()
+        (self.home / STATE).unlink()
+        self.agent.start()
+        self.agent.asked(lambda: self.agent.command("unpause")[0] == 0, "the maintenance ends")
+        self.await_alarm("lower than before")
+        self.assert_stays_down(1)
