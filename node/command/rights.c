@@ -58,7 +58,7 @@ static bool is_node_root(const struct settings *settings)
     const char *unit = settings_text(settings, SETTING_SYSTEMD_UNIT);
     return home_runs_node_as_root(settings) ||
            (unit && settings_choice(settings, SETTING_PROCESS_USER) == NODE_USER_AUTO &&
-            node_is_root_in_unit(&here, unit));
+            node_is_root_in_unit(&here, unit) && !home_has_owners_node(place_home(settings)));
 }
 
 /* Switches to the owner of the node's home: for good, or reversibly if the command needs root

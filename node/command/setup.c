@@ -341,6 +341,8 @@ static bool keep_node_root(struct setup *setup, struct fault *fault)
     if (!node || !*node->home || !settings_is_default(setup->after, SETTING_PROCESS_USER) ||
         access_find_controller(&setup->host, node->home).uid == 0)
         return true;
+    if (setup->host.root_fd < 0 && home_has_owners_node(node->home))
+        return true;
     bool is_root = (*node->unit && node_is_root_in_unit(&setup->host, node->unit)) ||
                    (setup->host.root_fd < 0 && home_has_root_node(node->home));
     return !is_root || settings_read_flag(setup->after, SETTING_PROCESS_USER, "root", fault);

@@ -107,6 +107,11 @@ bool home_has_root_node(const char *home)
     return observe_node_user(home) == NODE_USER_ROOT;
 }
 
+bool home_has_owners_node(const char *home)
+{
+    return observe_node_user(home) == NODE_USER_OWNER;
+}
+
 /* --- the record --- */
 
 /* Returns agent.dir, or NULL if a user could put something else in its place. */

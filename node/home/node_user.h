@@ -18,6 +18,8 @@ enum node_user { NODE_USER_AUTO, NODE_USER_OWNER, NODE_USER_ROOT }; /* process.u
 
 /* Returns whether a process of root's is the node of this home right now, though a different user owns the home. */
 bool home_has_root_node(const char *home);
+/* Returns whether it runs as the home's owner right now. That overrules a unit without User=, which then is not what has started it. */
+bool home_has_owners_node(const char *home);
 
 /* Returns whether the node is known to run as root, by the list above. */
 bool home_runs_node_as_root(const struct settings *settings);

@@ -198,6 +198,8 @@ static void report_overdue_turn(const struct agent *agent, struct concerns *all,
     int64_t since_ms = agent_clock(agent).ms - away_ms, jail_ms = status_get_time_to_jail_ms(agent);
     bool is_out =
         (agent_is_ready(agent) && !agent_in_set(agent)) || agent->core.own.status == COORD_JAILED;
+    if (guard_signs_elsewhere(agent))
+        return; /* that is the cause, and says when the node can start */
     concern_format_duration(away_ms, took);
     concern_format_duration(m->expected_ms, meant);
     if (settings_watches_only(agent->settings) && jail_ms < INT64_MAX && !is_out &&
@@ -272,7 +274,7 @@ static void check_maintenance_without_pause(const struct agent *agent, struct co
     const struct coord_memory *m = &agent->core.memory;
     if (coord_in_maintenance(m) && m->pause.n == 0 && agent_is_ready(agent) &&
         agent_in_set(agent) && agent_silent_ms(agent, HALTED_MS) == 0 &&
-        !view_live(agent_view(agent), agent->core.self))
+        !view_live(agent_view(agent), agent->core.self) && !guard_signs_elsewhere(agent))
         concern_set_remedy(
             agent,
             concern_add(
