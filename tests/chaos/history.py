@@ -153,6 +153,13 @@ class Ailment:
 
 
 @dataclass
+class Shift:
+    """A time in which a spare has run with the validator's key."""
+    since: float
+    until: float
+
+
+@dataclass
 class History:
     driver: str = ""
     chain: str = ""  # "sentry": the node is not a validator, so no chain's rules for missed blocks apply
@@ -167,6 +174,7 @@ class History:
     group_keep: int = 0  # 0: the host is in no group
     group_sentries: tuple[int, ...] = ()  # the members that count for it
     ailments: list[Ailment] = field(default_factory=list)
+    shifts: list[Shift] = field(default_factory=list)
     began_at: float = 0
     ended_at: float = 0
     recovered: bool = False

@@ -26,6 +26,7 @@ from .history import (
 )
 from .machine.clock import EPOCH_S
 from .network import BLOCK_S, JAIL_WINDOW, UPGRADE_NAME
+from .spare_invariant import list_second_signers, list_wrong_alarms
 
 FORGIVEN_BLOCKS = JAIL_WINDOW // 2
 NOTICED_BLOCKS = 20  # within which the agent has to notice that something is wrong
@@ -79,6 +80,7 @@ def list_changes(history: History) -> list[Change]:
 
 def check_one_signer(history: History) -> Violations:
     """Without process.home the agent cannot know of a node that runs outside of its driver."""
+    yield from (Violation(*found) for found in list_second_signers(history))
     for run in list_own_starts(history):
         if run.next_to and run.at - run.next_to.at >= 1 and (history.knows_home or run.next_to.by != Actor.OPERATOR):
             locked_out = "temporarily unavailable" in run.panic
@@ -414,6 +416,7 @@ def check_true_status(history: History) -> Violations:
                 yield Violation(status.at, kind, status.answer["headline"])
                 break
     yield from list_false_all_clears(history)
+    yield from (Violation(*found) for found in list_wrong_alarms(history))
     for at, line in history.pages:
         yield Violation(at, "has paged in a calm hour", line)
 

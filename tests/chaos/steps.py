@@ -17,6 +17,7 @@ from .host.host import Host, wait_until
 from .host.node import APP_SETTINGS
 from .machine.processes import Output, send_signal
 from .network import UPGRADE_NAME
+from .spare import let_spare_sign
 
 Drawn = dict[str, Any]
 COMMANDS = ("reboot", "reboot --expected 1m", "reboot --expected 1m --wait", "reboot --end-maintenance", "reboot --cancel", "cancel", "cancel",
@@ -304,5 +305,6 @@ STEPS = {
     "change the agreed height": StepKind(change_agreed_height, 0, {"blocks": (0, 30, -10)}),
     "restart the node now": StepKind(type_command, 0, {"command": ("reboot --now", "reboot --now --wait"), "twice": SELDOM}),
     "migrate the chain": StepKind(migrate_chain, 0, {"seconds": (600,)}),
+    "let a spare sign": StepKind(let_spare_sign, 0, {"cause": ("crash", "maintenance"), "seconds": (240, 130, 500), "restarts": (False, True)}),
     "do nothing": StepKind(let_time_pass, 0),
 }

@@ -54,6 +54,9 @@ SENTRY_BEHAVIOURS = {"signs nothing": "hangs", "signs a third": "busy and stuck"
 GROUP_STEPS = {"afflict a member": 10, "install": 3, "type": 3, "maintain": 2, "kill the agent": 2, "restart the agent": 1, "kill the node": 1,
                "crash the host": 1, "halt the chain": 1, "upgrade the chain": 1}
 GROUP_WAITS = (0, 5, 30, 60, 120, 200, 280, 420)
+# What happens while a spare signs, with its weight.
+SPARE_STEPS = {"type": 6, "type what status shows": 3, "restart the node now": 2, "install": 2, "kill the agent": 3, "restart the agent": 2,
+               "crash the host": 3, "halt the chain": 1}
 HOUR_S = 3600
 MIGRATION_S = 600
 
@@ -170,6 +173,16 @@ def draw_group_story(seed: int) -> Story:
     return move_to_sentry(story) if seed % 3 == 0 else story
 
 
+def draw_spare_story(seed: int) -> Story:
+    """Draws a spare that takes over on a host with chain.others, and what happens meanwhile. Only on Cosmos does it sign in a maintenance."""
+    chance, general = random.Random(f"{seed} spare"), draw_general_story(seed)
+    chain = general.complete_host()["chain"]
+    steps = [draw_step(chance, chain, True, {"let a spare sign": 1}) | ({} if chain == "cosmos" else {"cause": "crash"})]
+    for _ in range(chance.choice((1, 2, 3, 4))):
+        steps.append(draw_step(chance, chain, False, SPARE_STEPS) | {"after": "time", "wait": chance.choice((20, 60, 100, 150))})
+    return Story(general.host | {"others": "yes"}, steps)
+
+
 def draw_restart_story(seed: int) -> Story:
     """Puts `reboot --now` into a general story, a group's, or a switch at a height."""
     chance = random.Random(f"{seed} restart")
@@ -186,6 +199,7 @@ SUBJECTS: dict[range, Callable[[int], Story]] = {
     range(2101, 2201): draw_switch_story,
     range(2201, 2301): draw_sentry_story,
     range(2301, 2401): draw_group_story,
+    range(2401, 2501): draw_spare_story,
     range(2501, 2601): draw_restart_story,
 }
 

@@ -50,8 +50,12 @@ class SpareHost(test_patches.PatchHost):
         return next((one for one in self.ask_status()["concerns"] if "elsewhere" in one["text"] and one["level"] == "critical"), None)
 
 
+class SpareNet(test_patches.PatchNet):
+    window = 5000  # the node is down for most of the test
+
+
 class SpareFleet(test_patches.PatchFleet):
-    host_class = SpareHost
+    net_class, host_class = SpareNet, SpareHost
 
 
 class Spare(test_trial.Judged):

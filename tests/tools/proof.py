@@ -110,7 +110,7 @@ HOST = """
 ## The agent's host
 
 The [chaos test](chaos/README.md) runs the real program on real files, and `tests/chaos/invariants.py` judges it. `host_search` explores the pure
-decisions about a start and about a new version, and notices all {host} broken variants of them. For `no-more-rights`,
+decisions about a start, about a spare with the key and about a new version, and notices all {host} broken variants of them. For `no-more-rights`,
 `tests/cli/test_root_rights.py` also types every command as root in a hostile home.
 
 |invariant|checked in the chaos test by|which catches|

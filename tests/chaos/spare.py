@@ -1,0 +1,75 @@
+"""A spare with the validator's key takes over while the host's node is down. It is a devnet node with a separate home and port.
+
+The devnet runs one node for each validator. So the operator stops the spare when the host's node starts, and the judge is left to say
+whether that start was stagger's fault (spare_invariant.py).
+"""
+import asyncio
+import shutil
+import signal
+from pathlib import Path
+
+from .history import FOREVER, Event, Shift
+from .host.host import Host, wait_until
+from .machine.clock import now
+from .network import BASE_PORT, DEVNET, FOLDER
+
+HOME = Path("/run/spare")
+PORT = BASE_PORT + 30
+AWAY_S = 120
+
+
+def prepare_home(host: Host) -> None:
+    """MOVE.md: the spare gets the key and the latest signing state."""
+    shutil.rmtree(HOME, ignore_errors=True)
+    for folder in ("config", "data"):
+        shutil.copytree(host.network.own_home / folder, HOME / folder)
+    settings = HOME / "config/config.toml"
+    settings.write_text(settings.read_text().replace(f":{BASE_PORT}", f":{PORT}"))
+    host.user.give_tree(HOME)
+
+
+def is_taken_back(host: Host, since: float) -> bool:
+    """Returns whether the host's node is about to sign, or the operator has confirmed that the spare is gone."""
+    released = [command for command in host.history.find_commands(since, FOREVER, "unpause", "reboot") if command.status == 0]
+    return bool(released) or any(node.is_serving for node in host.nodes.list_running())
+
+
+async def sign_for(host: Host, seconds: float) -> None:
+    network = host.network
+    shift = Shift(now(), FOREVER)
+    host.history.shifts.append(shift)
+    host.recorder.log("spare", "starts")
+    words = [DEVNET, "devnet", "program-main", str(FOLDER), network.software, "start", "--home", str(HOME)]
+    process = host.processes.spawn(host.user.launch(words), network.node_log)
+    try:
+        await wait_until(lambda: any(node.is_serving for node in host.nodes.list_running()), seconds)
+    finally:
+        process.send(signal.SIGKILL)
+        shift.until = now()
+        host.recorder.log("spare", "stops")
+    await process.wait()
+
+
+async def take_node_down(host: Host, cause: str) -> bool:
+    """Returns whether it is down."""
+    if cause == "maintenance":
+        if (await host.type("stagger pause --force --reason spare --expected 10m --wait")).status != 0 or not await host.stop_node_by_hand():
+            return False
+        host.recorder.note(Event.NODE_STOPPED_FOR_MAINTENANCE)
+    else:
+        host.processes.start_task(host.crash_and_boot(90))
+    await asyncio.sleep(3)
+    return not host.nodes.list_running()
+
+
+async def let_spare_sign(host: Host, cause: str, seconds: float, restarts: bool) -> None:
+    """If the spare restarts, it is away for two minutes in the middle."""
+    began_at = now()
+    if any(shift.until == FOREVER for shift in host.history.shifts) or not await take_node_down(host, cause):
+        return
+    prepare_home(host)
+    await sign_for(host, seconds)
+    if restarts:
+        await asyncio.sleep(AWAY_S)
+        if not is_taken_back(host, began_at):
+            await sign_for(host, seconds)
