@@ -24,10 +24,10 @@ bool key_is_foreign(const struct key_own *own, struct key_signature signature)
     return own->is_state_known && signing_is_lower(own->state, signature.point);
 }
 
-bool key_delays_start(const struct key_sight *sight, int64_t waited_ms, int64_t unwatched_ms)
+bool key_delays_start(const struct key_sight *sight, int64_t waited_ms, int64_t doubt_ms)
 {
-    bool is_first = unwatched_ms >= 0 && unwatched_ms < KEY_FIRST_WAIT_MS;
-    if (is_first && sight->has_sources && (!sight->has_answer || sight->is_signing_now))
+    bool is_in_doubt = doubt_ms >= 0 && doubt_ms < KEY_FIRST_WAIT_MS;
+    if (is_in_doubt && sight->has_sources && (!sight->has_answer || sight->is_signing_now))
         return true;
     return sight->is_answer_due && waited_ms < KEY_WAIT_MS;
 }

@@ -18,7 +18,7 @@
 #include "coord/units.h"
 
 #define KEY_QUIET_BLOCKS 10
-#define KEY_FIRST_WAIT_MS 20000 /* from the agent's start, if it has not seen the node run */
+#define KEY_FIRST_WAIT_MS 20000 /* in doubt: see key_delays_start() */
 #define KEY_WAIT_MS 2000        /* for answers that are on their way */
 
 /* A vote of this key in a block's commit. */
@@ -36,7 +36,7 @@ struct key_own {
      * not its new name. */
     bool is_state_exact;
     uint64_t voting_at;        /* the height on which the running node votes; 0: none */
-    bool is_down;              /* for certain, */
+    bool is_down;              /* for certain, or it catches up and does not vote, */
     struct instant down_since; /* and since this time at the latest */
     struct instant
         settled_until; /* the operator or a restart of the network has settled all earlier signatures */
@@ -60,9 +60,10 @@ struct key_sight {
     uint32_t quiet;       /* and so many of its latest blocks have no foreign signature */
 };
 
-/* Returns whether a start has to wait for evidence. It has waited for `waited_ms`. `unwatched_ms` is the agent's age if it has never seen
- * the node run, and negative otherwise: such a host can be a copy, whose original has signed nothing new yet. */
-bool key_delays_start(const struct key_sight *sight, int64_t waited_ms, int64_t unwatched_ms);
+/* Returns whether a start has to wait for evidence. It has waited for `waited_ms`. `doubt_ms` is for how long the key's latest signatures
+ * could be anyone's, or negative: a host on which the agent has not seen the node run can be a copy whose original has signed nothing new
+ * yet, and without a signing state only the next blocks tell. */
+bool key_delays_start(const struct key_sight *sight, int64_t waited_ms, int64_t doubt_ms);
 
 enum key_release {
     KEY_RELEASED,

@@ -23,7 +23,10 @@ static bool can_restart_node(const struct agent *agent)
 void agent_stop_second_signer(struct agent *agent)
 {
     int64_t *stopped_ms = &agent->guard.key.stopped_ms;
-    if (!can_restart_node(agent) || !does_node_run(agent) ||
+    bool is_start_waiting = agent->node.step == STEP_START &&
+                            agent->node.holder != HELD_BY_UPGRADE &&
+                            agent->guard.answer == START_NOT_AS_SECOND_SIGNER;
+    if (!(can_restart_node(agent) || is_start_waiting) || !does_node_run(agent) ||
         (*stopped_ms != 0 && zclock_mono() - *stopped_ms < STOP_AGAIN_MS))
         return;
     *stopped_ms = zclock_mono();

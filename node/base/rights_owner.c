@@ -151,15 +151,24 @@ struct rights_owner rights_find_replacer(const char *path)
     return user;
 }
 
-/* Returns whether the last change of a file was that root wrote it. The owner of its folder can rename or link any file of root's to
- * this name, but that sets its ctime, which no one can set back. */
-static bool is_written_by_root(const char *path)
+/* Returns whether an agent that is root has made this lock. The owner of its folder can rename any file of root's to this name, but cannot
+ * give it the line that an agent writes. On a full disk the lock stays empty, and must not have been renamed: that sets its ctime. */
+static bool is_lock_of_roots_agent(const char *path)
 {
     RIGHTS_AS(0);
+    static const char word[] = "process ";
+    char text[32] = "";
     struct stat about;
-    return lstat(path, &about) == 0 && S_ISREG(about.st_mode) && about.st_uid == 0 &&
-           about.st_ctim.tv_sec == about.st_mtim.tv_sec &&
-           about.st_ctim.tv_nsec == about.st_mtim.tv_nsec;
+    int OPENED file = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (fstat(file, &about) != 0 || !S_ISREG(about.st_mode) || about.st_uid != 0 ||
+        about.st_nlink != 1 || read(file, text, sizeof text - 1) < 0)
+        return false;
+    if (about.st_size == 0)
+        return about.st_ctim.tv_sec == about.st_mtim.tv_sec &&
+               about.st_ctim.tv_nsec == about.st_mtim.tv_nsec;
+    const char *number = text + strlen(word);
+    return strncmp(text, word, strlen(word)) == 0 &&
+           strcmp(number + strspn(number, "0123456789"), "\n") == 0;
 }
 
 struct rights_owner rights_find_agent(const char *dir)
@@ -169,7 +178,7 @@ struct rights_owner rights_find_agent(const char *dir)
     if (walk.end == WALK_MISSING || walk.owner.uid == 0)
         return (struct rights_owner){.uid = 0};
     snprintf(lock, sizeof lock, "%s/" JOURNAL_LOCK, dir);
-    if (walk.end == WALK_ARRIVED && is_written_by_root(lock))
+    if (walk.end == WALK_ARRIVED && is_lock_of_roots_agent(lock))
         return (struct rights_owner){.uid = 0};
     return walk.owner;
 }

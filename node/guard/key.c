@@ -3,6 +3,7 @@
  * The blocks are searched (key_scan.h) only while the node is not at work: it is down, hangs, catches up or has just been started. */
 #include <inttypes.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 
 #include "node/guard/guard.h"
@@ -15,6 +16,7 @@
 #define IDENTIFY_MS 10000
 #define CHECK_MS 5000
 #define GATE_GAP_MS 1500 /* a start that waits asks more often than this */
+#define SAME_START_MS 30000
 #define AFTER_START_MS 120000
 #define UNUSED_BLOCKS 3 /* a file that is so far behind the node's signatures is not its own */
 
@@ -56,7 +58,8 @@ static bool identify_key(struct agent *agent)
         return false;
     memcpy(key->address, address, sizeof address);
     snprintf(key->chain_id, sizeof key->chain_id, "%s", target.chain_id);
-    key->started_ms = 0;
+    key->started_ms = key->gate_since_ms = 0;
+    key->state_at_work = (struct signing_point){0, 0, 0};
     key_scan_aim(key->scan, &target);
     return true;
 }
@@ -103,18 +106,25 @@ static bool read_state_file(const struct agent *agent, struct key_own *own)
         stat(path, &about) != 0 || about.st_mtime >= convert_to_unix_time(0).ms / 1000;
     bool is_there = file.content != NULL;
     signing_state_clear(&file);
-    /* The home of a container or a command need not have it. */
-    return is_read && (is_there || runtime_driver(agent->settings)->is_parent ||
-                       agent->guard.signing.copy.content);
+    /* The home of a container or a command need not have it, and an upgrade with a halt hides it. */
+    return is_read && (is_there || agent->guard.signing.copy.content ||
+                       (runtime_driver(agent->settings)->is_parent && !agent->life.suspended));
 }
 
-/* Returns what the node can have signed, from its file and the agent's copy of that. */
+/* Returns whether the node is down. In a maintenance it is, unless something shows that it runs: not every driver can tell. */
+static bool is_node_down(const struct agent *agent)
+{
+    return agent_is_in_maintenance(agent) && agent->node.step == STEP_NONE
+               ? !guard_is_node_seen_running(agent)
+               : guard_is_node_down(agent);
+}
+
+/* Returns what the node can have signed, from its file and the agent's copy of that. `is_down` is left to the caller. */
 static struct key_own read_own_signing(const struct agent *agent)
 {
     const struct guard_key *key = &agent->guard.key;
     const struct guard_signing *signing = &agent->guard.signing;
-    struct key_own own = {.is_down = guard_is_node_down(agent),
-                          .down_since = guard_get_down_since(agent),
+    struct key_own own = {.down_since = guard_get_down_since(agent),
                           .settled_until = key->settled_until,
                           .state_at_start = key->state_at_start};
     own.is_state_known = read_state_file(agent, &own) && !key->is_state_unused;
@@ -122,6 +132,8 @@ static struct key_own read_own_signing(const struct agent *agent)
         own.state = signing->copy.point;
         own.is_state_known &= signing->is_final;
     }
+    if (!signing->path && signing_is_lower(own.state, key->state_at_work))
+        own.is_state_known = false; /* it was replaced, and without a driver there is no copy */
     if (key->started_ms != 0 && key->is_start_state_known)
         own.started = convert_to_unix_time(key->started_ms);
     return own;
@@ -143,6 +155,7 @@ static void check_state_is_used(struct agent *agent)
         !view_pulse(view, signed_at) || !view_signed(view, agent->core.self, signed_at) ||
         !read_state_file(agent, &file))
         return;
+    key->state_at_work = file.state;
     bool is_unused = file.state.height + UNUSED_BLOCKS < signed_at.n;
     if (is_unused != key->is_state_unused) {
         key->is_state_unused = is_unused;
@@ -165,15 +178,21 @@ static bool open_evidence(struct agent *agent)
     return true;
 }
 
-/* Returns whether the signature is from before the genesis in the node's home, and so of an earlier network with this id. */
-static bool is_of_earlier_network(const struct agent *agent, struct key_signature signature)
+/* Returns whether the signature has nothing to do with the home as it is now: its key or chain id has changed during the search, or the
+ * signature is older than its genesis. */
+static bool is_of_other_owner(const struct agent *agent, struct key_signature signature)
 {
+    const struct guard_key *key = &agent->guard.key;
     const char *home = place_home(agent->settings);
+    char chain_id[CHAIN_ID_MAX];
     if (!home)
         return false;
     const struct signing_owner owner = signing_owner_read(home);
     struct instant genesis = signing_owner_get_genesis_time(&owner);
-    return signature.time.ms < genesis.ms && genesis.ms <= agent_now().ms;
+    signing_owner_get_chain_id(&owner, chain_id);
+    return (*owner.key && strcasecmp(owner.key, key->address) != 0) ||
+           (*chain_id && strcmp(chain_id, key->chain_id) != 0) ||
+           (signature.time.ms < genesis.ms && genesis.ms <= agent_now().ms);
 }
 
 static bool judge_signature(void *owner, struct key_signature signature,
@@ -184,9 +203,8 @@ static bool judge_signature(void *owner, struct key_signature signature,
     struct key_own own = read_own_signing(agent);
     if (status && !status->catching_up)
         own.voting_at = (uint64_t)status->latest_height + 1;
-    own.is_down &= !status;
-    if (!key->is_local || !key_is_foreign(&own, signature) ||
-        is_of_earlier_network(agent, signature))
+    own.is_down = status ? status->catching_up : is_node_down(agent);
+    if (!key->is_local || !key_is_foreign(&own, signature) || is_of_other_owner(agent, signature))
         return false;
     bool is_new = open_evidence(agent);
     if (signature.time.ms >= key->evidence.signature.time.ms)
@@ -212,21 +230,26 @@ static bool is_node_at_work(const struct agent *agent)
            progress->rose_ms >= agent->guard.key.started_ms;
 }
 
-/* A node that is at work stays so: it is the newcomer's agent that stops its node. */
-static bool judge_twin(void *owner, const char *url, bool does_own_answer)
+/* Sentries from one image can share a key that signs nothing. A node that is at work stays so: it is the newcomer's agent that stops its
+ * node. */
+static bool judge_twin(void *owner, const struct key_twin *twin)
 {
     struct agent *agent = owner;
     struct guard_key *key = &agent->guard.key;
-    if (!key->is_local || (!does_own_answer && guard_is_node_seen_running(agent)))
+    bool can_sign = twin->has_power || (agent->self.known && !agent_is_follower(agent)) ||
+                    read_own_signing(agent).state.height > 0;
+    if (!key->is_local || !can_sign ||
+        (!twin->does_own_answer && guard_is_node_seen_running(agent)))
         return false;
     if (is_node_at_work(agent) && !guard_signs_elsewhere(agent))
         return true;
     bool is_new = open_evidence(agent);
-    snprintf(key->evidence.member, sizeof key->evidence.member, "%s", url);
+    snprintf(key->evidence.member, sizeof key->evidence.member, "%s", twin->url);
     if (is_new) {
         guard_save_key_record(agent);
         agent_say(agent, LEVEL_UNUSUAL,
-                  "a different host signs with this validator's key: %.200s runs with it", url);
+                  "a different host signs with this validator's key: %.200s runs with it",
+                  twin->url);
     }
     return true;
 }
@@ -258,7 +281,7 @@ static void ask_sources(struct agent *agent)
         .above = is_open ? 0 : height_before(height_at(low.height), 1).n,
         .pace_ms = pace_ms,
         .interval_ms = hastes || pace_ms < ASK_MS ? ASK_MS : pace_ms,
-        .asks_own = !own.is_down && (key->started_ms != 0 || agent->guard.progress.answers)};
+        .asks_own = key->started_ms != 0 || agent->guard.progress.answers};
     key_scan_ask(key->scan, &wish);
 }
 
@@ -284,8 +307,8 @@ void guard_poll_key(struct agent *agent)
     if (key->is_unsaved)
         guard_save_key_record(agent);
     key->is_searching = !is_at_work || key->evidence.is_open;
-    if (is_at_work || (agent->guard.progress.answers && !agent->life.suspended) ||
-        !guard_is_node_down(agent))
+    bool answers = agent->guard.progress.answers && !agent->life.suspended;
+    if (answers ? !agent->guard.progress.catches_up : !is_node_down(agent))
         key->ran_ms = now_ms;
     key->has_seen_node_run |= is_at_work;
     if (is_at_work && !agent->life.suspended && now_ms - key->checked_ms >= CHECK_MS)
@@ -312,24 +335,41 @@ static bool is_quick_restart(const struct agent *agent)
            !guard_is_far_behind(agent);
 }
 
+/* Returns for how long the agent has been unable to tell whose the key's latest signatures are, or -1 if it can tell. In an upgrade the
+ * other nodes are down too, and nothing is gained by waiting for them. */
+static int64_t measure_doubt_ms(const struct agent *agent, const struct key_sight *sight)
+{
+    const struct guard_key *key = &agent->guard.key;
+    int64_t now_ms = zclock_mono();
+    if (agent->node.holder != HELD_BY_TURN)
+        return -1;
+    if (!key->has_seen_node_run && now_ms - key->opened_ms < KEY_FIRST_WAIT_MS)
+        return now_ms - key->opened_ms;
+    return sight->is_signing_now && !read_own_signing(agent).is_state_known
+               ? now_ms - key->gate_since_ms
+               : -1;
+}
+
 void guard_add_key_facts(struct agent *agent, struct start_facts *facts)
 {
     struct guard_key *key = &agent->guard.key;
     int64_t now_ms = zclock_mono();
     bool is_new_key = identify_key(agent);
-    if (is_new_key || !is_start_waiting(key) || !start_is_delayed(agent->guard.answer))
+    enum start_answer before = agent->guard.answer;
+    /* One start asks several times, before and after its hooks, and waits only once. */
+    bool is_same_start = key->gate_since_ms != 0 && now_ms - key->gate_asked_ms < SAME_START_MS &&
+                         (start_is_allowed(before) || start_is_delayed(before));
+    if (!is_same_start)
         key->gate_since_ms = now_ms;
     key->gate_asked_ms = now_ms;
     facts->signs_elsewhere = guard_signs_elsewhere(agent);
-    if (!key->is_local || (!is_new_key && is_quick_restart(agent) &&
-                           agent->guard.answer != START_NOT_BEFORE_EVIDENCE))
+    if (!key->is_local ||
+        (!is_new_key && is_quick_restart(agent) && before != START_NOT_BEFORE_EVIDENCE))
         return;
     ask_sources(agent);
-    /* In an upgrade the other nodes are down too. */
-    bool is_first = !key->has_seen_node_run && agent->node.holder == HELD_BY_TURN;
     const struct key_sight sight = key_scan_summarize(key->scan);
-    facts->awaits_evidence = key_delays_start(&sight, now_ms - key->gate_since_ms,
-                                              is_first ? now_ms - key->opened_ms : -1);
+    facts->awaits_evidence =
+        key_delays_start(&sight, now_ms - key->gate_since_ms, measure_doubt_ms(agent, &sight));
 }
 
 void guard_note_key_start(struct agent *agent)
@@ -341,6 +381,7 @@ void guard_note_key_start(struct agent *agent)
         key->state_at_start = (struct signing_point){own.state.height + 1, UINT32_MAX, UINT32_MAX};
     key->is_start_state_known = own.is_state_known;
     key->started_ms = key->ran_ms = zclock_mono();
+    key->gate_since_ms = 0;
     key->has_seen_node_run = key->is_searching = true;
     wake_set(key->wake, TICK_MS);
 }

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #define PRECOMMIT 3    /* the step of a commit's votes in a signing state */
-#define FRESH_MS 1500  /* a round that began so lately need not be repeated for a start */
+#define FRESH_MS 1500  /* a round that ended so lately need not be repeated for a start */
 #define STILL_BLOCKS 5 /* after so long without a block, the chain does not count as moving */
 #define STILL_MS 5000
 #define NEW_BLOCK_MS 20000
@@ -19,7 +19,7 @@ enum source_kind { SOURCE_OWN, SOURCE_OTHER, SOURCE_MEMBER };
 /* What a source has shown about the present target. Times are from zclock_mono(). */
 struct source_memory {
     int64_t asked_ms;    /* when its latest round began, */
-    int64_t finished_ms; /* and the latest one that has ended */
+    int64_t finished_ms; /* and when the latest one ended */
     bool has_answered;   /* in that one */
     bool is_twin;
     uint64_t head;
@@ -46,6 +46,7 @@ struct source {
     struct commit commit; /* owned */
     uint32_t index;       /* of the key in it */
     char node_id[sizeof((struct reply_status *)NULL)->node_id];
+    bool has_power;
     bool was_own_silent; /* after this member had shown the key */
 };
 
@@ -93,7 +94,7 @@ static void end_round(struct source *source, bool has_answered)
     drop_commit(source);
     source->called = NULL;
     source->seen.has_answered = has_answered;
-    source->seen.finished_ms = source->seen.asked_ms;
+    source->seen.finished_ms = zclock_mono();
     source->scan->config.round_ended(source->scan->config.owner);
 }
 
@@ -304,8 +305,9 @@ static void ask_commit(struct source *source, uint64_t height)
 static void report_twin(struct source *source, bool does_own_answer)
 {
     const struct key_scan_config *config = &source->scan->config;
-    source->seen.is_twin =
-        config->found_twin(config->owner, rpc_endpoint_url(source->rpc, 0), does_own_answer);
+    const struct key_twin twin = {rpc_endpoint_url(source->rpc, 0), source->has_power,
+                                  does_own_answer};
+    source->seen.is_twin = config->found_twin(config->owner, &twin);
     if (source->seen.is_twin)
         ask_commit(source, 0);
     else
@@ -336,6 +338,7 @@ static void on_member_status(void *owner, const struct rpc_answer *answer)
     bool is_read = read_status(answer, &status) && strcmp(status.chain_id, target->chain_id) == 0;
     if (is_read && memcmp(status.address, target->address, ADDRESS_SIZE) == 0) {
         memcpy(source->node_id, status.node_id, sizeof source->node_id);
+        source->has_power = status.voting_power > 0;
         if (source->was_own_silent)
             report_twin(source, false);
         else
@@ -400,7 +403,8 @@ struct key_sight key_scan_summarize(const struct key_scan *scan)
         const struct source_memory *seen = &source->seen;
         bool is_fresh = seen->finished_ms != 0 && zclock_mono() - seen->finished_ms < FRESH_MS;
         sight.has_answer |= seen->has_answered;
-        sight.is_answer_due |= source->called && !is_fresh;
+        sight.is_answer_due |=
+            source->called && !is_fresh && zclock_mono() - seen->asked_ms < KEY_WAIT_MS;
         sight.is_unasked |= seen->finished_ms == 0;
         sight.has_twin |= seen->is_twin;
         sight.is_signing_now |= seen->has_answered && seen->signed_at > 0 &&

@@ -26,6 +26,13 @@ struct key_target {
     char chain_id[HEADER_CHAIN_ID_MAX];
 };
 
+/* A member of the group that runs with the key. */
+struct key_twin {
+    const char *url;
+    bool has_power;
+    bool does_own_answer; /* if not, the member might be the own node */
+};
+
 struct key_scan_config {
     zloop_t *loop;                   /* borrowed, as is rpc */
     struct rpc *rpc;                 /* its endpoints from 1 are chain.others */
@@ -33,8 +40,8 @@ struct key_scan_config {
     void *owner;
     /* Returns whether a signature is foreign. `own` is the own node's status after it; NULL if that does not answer. */
     bool (*judge)(void *owner, struct key_signature signature, const struct reply_status *own);
-    /* Returns whether a member with this key counts as a second node. If the own node does not answer, the member might be that node. */
-    bool (*found_twin)(void *owner, const char *url, bool does_own_answer);
+    /* Returns whether the member counts as a second signer. */
+    bool (*found_twin)(void *owner, const struct key_twin *twin);
     void (*round_ended)(void *owner);
 };
 

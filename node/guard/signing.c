@@ -239,7 +239,7 @@ static bool is_implausible_height(const struct agent *agent, struct signing_poin
 static void track_last_run(struct agent *agent, bool is_down, bool rises, bool is_lower)
 {
     struct guard_signing *s = &agent->guard.signing;
-    if (guard_is_node_seen_running(agent))
+    if (!is_down && guard_is_node_seen_running(agent))
         s->was_running = s->has_seen_last_run = true;
     else if (!s->was_running && (rises || (is_lower && s->read_ms == 0)))
         s->has_seen_last_run = false;

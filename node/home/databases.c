@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "node/base/disk.h"
 #include "node/base/lock.h"
@@ -34,18 +35,33 @@ static int probe_database(const char *database, lock_probe *probe)
     return found;
 }
 
+static int probe_matches(const char *folder, const char *pattern, lock_probe *probe);
+
+/* Probes an entry of `folder`: as a database, or for the `rest` of a pattern if that is not NULL. */
+/* NOLINTNEXTLINE(misc-no-recursion): it is as deep as a pattern has parts. */
+static int probe_entry(const char *folder, const char *name, const char *rest, lock_probe *probe)
+{
+    char path[PLACE_MAX];
+    if (snprintf(path, sizeof path, "%s/%s", folder, name) >= (int)sizeof path ||
+        !disk_allows(path, F_OK))
+        return 0;
+    return rest ? probe_matches(path, rest + 1, probe) : probe_database(path, probe);
+}
+
 /* Probes the databases below `folder` that match the pattern, and returns the first positive answer. Hidden entries never match. */
+/* NOLINTNEXTLINE(misc-no-recursion) */
 static int probe_matches(const char *folder, const char *pattern, lock_probe *probe)
 {
-    char first[NAME_MAX], path[PLACE_MAX];
+    char first[NAME_MAX];
     const char *rest = strchr(pattern, '/');
     int found = 0;
     snprintf(first, sizeof first, "%.*s", (int)strcspn(pattern, "/"), pattern);
+    if (!strchr(first, '*'))
+        return probe_entry(folder, first, rest, probe);
     DIR *LISTED list = opendir(folder);
     for (const char *name; found <= 0 && (name = disk_next(list)) != NULL;)
-        if (fnmatch(first, name, FNM_PERIOD) == 0 &&
-            snprintf(path, sizeof path, "%s/%s", folder, name) < (int)sizeof path)
-            found = rest ? probe_matches(path, rest + 1, probe) : probe_database(path, probe);
+        if (fnmatch(first, name, FNM_PERIOD) == 0)
+            found = probe_entry(folder, name, rest, probe);
     return found;
 }
 

@@ -42,6 +42,17 @@ static bool holds_lock(pid_t pid, const struct stat *file)
     return false;
 }
 
+/* Returns whether the process is a command of stagger, which locks the node's file too while it works on the data. */
+static bool is_stagger_command(pid_t pid)
+{
+    char path[64];
+    struct stat own, other;
+    snprintf(path, sizeof path, "/proc/%ld/exe", (long)pid);
+    return stat("/proc/self/exe", &own) == 0 && stat(path, &other) == 0 &&
+           own.st_dev == other.st_dev && own.st_ino == other.st_ino &&
+           !identity_looks_like_node(pid);
+}
+
 /* Returns the process that an agent has started in the open home, or 0. */
 static pid_t find_started_node(int home)
 {
@@ -50,7 +61,7 @@ static pid_t find_started_node(int home)
     int OPENED file = openat(home, "stagger.pid", O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     bool is_held = fstat(file, &about) == 0 && about.st_nlink == 1 &&
                    identity_read(&identity, file) && holds_lock(identity.pid, &about);
-    return is_held ? identity.pid : 0;
+    return is_held && !is_stagger_command(identity.pid) ? identity.pid : 0;
 }
 
 /* Opens data/ in the open home. Returns -1 for a link to a folder that is not the owner's: it can be a different node's. */

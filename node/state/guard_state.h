@@ -107,13 +107,14 @@ struct guard_key {
     void (*on_evidence)(struct agent *agent);
     bool is_searching, has_seen_node_run;
     int64_t opened_ms, identified_ms, checked_ms;
-    int64_t ran_ms;        /* when the node was last not known to be down */
+    int64_t ran_ms;        /* when the node could last have voted */
     int64_t started_ms;    /* by the agent; 0: the search after that has ended */
     int64_t stopped_ms;    /* by the agent, because of the evidence */
     int64_t gate_asked_ms; /* when a start last asked, */
     int64_t gate_since_ms; /* and since when it has been asking */
     bool is_start_state_known;
     struct signing_point state_at_start;
+    struct signing_point state_at_work; /* when the node was last seen signing */
 };
 
 enum trial_stage {

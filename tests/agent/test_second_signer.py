@@ -2,6 +2,7 @@
 import base64
 import json
 import signal
+import socket
 import unittest
 
 from tests.runbook.world import World
@@ -116,6 +117,20 @@ class Maintenance(Case):
         self.assertFalse((self.agent.dir / "maintenance.json").exists())
 
 
+class BlackHole(Case):
+    """One node of chain.others takes connections, and never answers."""
+
+    def choose_settings(self):
+        hole = self.enterContext(socket.create_server(("127.0.0.1", 0), backlog=200))
+        return {"chain.others": f"{self.net.urls[1]}, http://127.0.0.1:{hole.getsockname()[1]}", "chain.timeout": "3s"}
+
+    def test_it_keeps_no_node_down(self):
+        self.pause()
+        self.net.next_blocks(15, 1)
+        self.assertEqual(self.agent.command("unpause")[0], 0)
+        self.await_signing()
+
+
 class Boot(Case):
     def boot_next_to_spare(self):
         self.kill_host()
@@ -225,6 +240,15 @@ class Commands(Case):
         self.net.node("start", 0)
         self.agent.says("is stopped at once")
         self.agent.asked(lambda: not self.net.pid(0), "the node is stopped")
+        self.release()
+
+    def test_without_a_home_after_a_restart_of_the_agent(self):
+        self.world.change(process__home=None, process__backups=None)
+        self.pause()
+        self.world.change()
+        self.spare.start()
+        self.await_alarm()
+        self.assertEqual(self.agent.command("unpause")[0], REFUSED)
         self.release()
 
     def test_a_node_that_was_down_is_started_by_the_release(self):

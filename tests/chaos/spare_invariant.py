@@ -33,5 +33,7 @@ def list_wrong_alarms(history: History) -> Iterator[tuple[float, str]]:
         has_signed = any(shift.since < status.at < shift.until and
                          count_signed(history, Shift(max(shift.since, status.agent_started_at), shift.until), status.at) >= NOTICED_BLOCKS
                          for shift in history.shifts)
-        if has_signed and history.has_other_rpcs and not is_alarmed(status):
+        # Without the signing state, a node that its supervisor keeps starting could have made the signatures.
+        is_excused = not history.knows_home and any(concern["level"] == "critical" for concern in status.answer["concerns"])
+        if has_signed and history.has_other_rpcs and not is_alarmed(status) and not is_excused:
             yield status.at, "not critical while a spare signs"

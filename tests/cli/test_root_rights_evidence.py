@@ -149,7 +149,11 @@ class NodeUser(Host):
         left.rename(lock)
         self.expect_success("notify", "--test")
         self.assertEqual(self.list_runs(), {f"{USER} {USER}"})
+        lock.write_text("a line of a log that root appends to\n")
+        self.expect_success("notify", "--test")
+        self.assertEqual(self.list_runs(), {f"{USER} {USER}"})
         lock.write_text("process 1\n")
+        os.utime(lock, (1, 1))  # as in a copy that keeps the times
         self.ran.write_text("")
         self.expect_success("notify", "--test")
         self.assertEqual({run.split()[0] for run in self.list_runs()}, {"0"})
