@@ -186,6 +186,13 @@ static bool is_needed_by_chain(const struct agent *agent)
            (agent->node.holder == HELD_BY_UPGRADE || !is_stalled);
 }
 
+/* Returns whether the node has not answered in time, at its own address or at that of the group. */
+static bool might_hang(const struct group_watch *rule)
+{
+    return rule->members[GROUP_OWN].health == GROUP_SILENT &&
+           (rule->self == GROUP_NOBODY || rule->members[rule->self].health != GROUP_IN_SYNC);
+}
+
 /* Returns what group_check_stop() does. A turn waits here only for its slot. With its hook done,
  * and perhaps out of the set, it must not wait for another member: that can take any time. */
 static int64_t judge_stop(const struct agent *agent, const struct group_answer *answer)
@@ -197,6 +204,8 @@ static int64_t judge_stop(const struct agent *agent, const struct group_answer *
         return 0;
     if (group->rule.members[GROUP_OWN].look.asked.ms < group->stop.hooks_ended.ms)
         return LOOK_AGAIN_MS; /* the node might be down already */
+    if (!group_is_ready(answer->reason) && might_hang(&group->rule))
+        return LOOK_AGAIN_MS; /* it soon answers, or is proven to be unhealthy */
     if (!group_is_ready(answer->reason) || has_halted_for_upgrade(agent))
         return GROUP_STOP_WITHDRAWN;
     if (answer->reason == GROUP_WAIT_SLOT && is_needed_by_chain(agent))
