@@ -27,6 +27,7 @@ UPGRADE = {"stagger_upgrade_timestamp_seconds", "stagger_upgrade_ready_power", "
 # These exist only around a halt; test_roll_call_agent.py reads them there.
 HALT = {"stagger_upgrade_power", "stagger_upgrade_not_ready_power", "stagger_roll_call_back_power", "stagger_roll_call_needed_power",
         "stagger_roll_call_missing_power", "stagger_roll_call_own_vote"}
+BY_POWER = {"stagger_live_power", "stagger_floor_power"}  # these exist only where powers differ
 OK, WARNING, CRITICAL, UNKNOWN = range(4)
 
 net: Devnet
@@ -91,7 +92,7 @@ class Metrics(unittest.TestCase):
 
     def test_what_is_made_of_them(self) -> None:
         """Every metric in the rules and the dashboard is one that an agent exports."""
-        known = set(NAME.findall(fetch_metrics()[1])) | UPGRADE | HALT
+        known = set(NAME.findall(fetch_metrics()[1])) | UPGRADE | HALT | BY_POWER
         expressions = re.findall(r"expr: (?:>-\n)?((?:.+\n?)(?: {10}.+\n)*)", RULES.read_text())
         board = json.loads(BOARD.read_text())
         expressions += [target["expr"] for panel in board["panels"] for target in panel["targets"]]
