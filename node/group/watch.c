@@ -7,21 +7,28 @@
 #include "node/group/internal.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
+#include "node/rpc/kinds.h"
 #include "node/rpc/rpc.h"
 #include "proto/base/shown.h"
 
 #define TICK_MS 1000
 #define PEERS_MS 10000 /* between two lists of peers, outside of the node's window */
 #define PEER_HEIGHTS_MS 5000
-#define REPLY_MAX ((size_t)4 << 20)
+#define REPLY_MAX ((size_t)64 << 20) /* as it arrives; its kind limits what is kept of it */
 #define REQUEST_ID 1
 #define DATE_MAX_S (INT64_C(1) << 40)
 
-static const char *const requests[PROBE_KIND_COUNT] = {
-    [PROBE_STATUS] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"status\",\"params\":{}}",
-    [PROBE_PEERS] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"net_info\",\"params\":{}}",
-    [PROBE_PEER_HEIGHTS] =
-        "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"dump_consensus_state\",\"params\":{}}",
+#define REQUEST(method)                                                                            \
+    {                                                                                              \
+        method, "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"" method "\",\"params\":{}}"           \
+    }
+
+static const struct {
+    const char *method, *body;
+} requests[PROBE_KIND_COUNT] = {
+    [PROBE_STATUS] = REQUEST("status"),
+    [PROBE_PEERS] = REQUEST("net_info"),
+    [PROBE_PEER_HEIGHTS] = REQUEST("dump_consensus_state"),
 };
 
 /* --- who is who --- */
@@ -175,10 +182,12 @@ static void on_answered(void *owner, void *subject, const struct rpc_http_answer
 static void send_probe(struct agent_group *group, uint32_t member, enum probe_kind kind)
 {
     struct group_probe *probe = &group->facts[member].probes[kind];
+    const struct sieve_limit limit = rpc_kind_find(requests[kind].method).limit;
     const struct rpc_http_request request = {.url = &group->list.urls[member],
                                              .method = "POST",
-                                             .body = requests[kind],
-                                             .size = strlen(requests[kind]),
+                                             .body = requests[kind].body,
+                                             .size = strlen(requests[kind].body),
+                                             .limit = &limit,
                                              .is_direct = true};
     if (probe->is_in_flight)
         return;
@@ -284,6 +293,7 @@ bool group_open(struct agent *agent, void (*looked)(struct agent *agent), struct
         .ca_file = settings_text(agent->settings, SETTING_CHAIN_CA_FILE),
         .timeout_ms = list.terms.gap_ms,
         .reply_max = REPLY_MAX,
+        .shares_seat = true,
         .in_flight_max = PROBE_KIND_COUNT * (list.terms.count + 1)};
     group->http = rpc_http_create(agent->loop, &config, on_answered, group);
     if (!wake_open(&group->tick, agent->loop, on_tick, group, fault))
