@@ -17,17 +17,23 @@ static int64_t compute_span_ms(const struct alarm_facts *facts, int64_t blocks, 
     return ms > least_ms ? ms : least_ms;
 }
 
+/* Returns whether the chain idles, and its next empty block is not overdue. A header has the time of
+ * the votes for the block before it, so an empty block is one interval old when it is made. */
+static bool is_within_idle_gap(const struct alarm_facts *facts)
+{
+    return facts->block_ms / (facts->is_dated_by_header ? 2 : 1) < facts->idle_ms;
+}
+
 /* Returns whether the chain idles, and has made fewer than so many blocks without evidence. */
 static bool awaits_idle_chain(const struct alarm_facts *facts, uint64_t blocks)
 {
-    return facts->block_ms < facts->idle_ms && facts->blocks_since < blocks &&
-           !facts->has_unseen_blocks;
+    return is_within_idle_gap(facts) && facts->blocks_since < blocks && !facts->has_unseen_blocks;
 }
 
 /* Returns the first excuse that applies, or ALARM_RINGS. */
 static enum alarm_answer find_excuse(const struct alarm_facts *facts, int64_t limit_ms)
 {
-    bool has_blocks = facts->block_ms < limit_ms || facts->block_ms < facts->idle_ms;
+    bool has_blocks = facts->block_ms < limit_ms || is_within_idle_gap(facts);
     if (facts->turn_ms < facts->planned_ms)
         return ALARM_TURN;
     if (!facts->is_sentry && facts->is_out_of_set && has_blocks)

@@ -31,11 +31,12 @@
 
 /* All times are ages: how long ago something happened, or ALARM_NEVER. */
 struct alarm_facts {
-    int64_t evidence_ms;   /* the latest signature; of a sentry, the latest new block in sync */
-    int64_t watched_ms;    /* the agent has started */
-    int64_t excused_ms;    /* an excuse has last applied */
-    int64_t block_ms;      /* the latest block that the agent knows of was made */
-    uint64_t blocks_since; /* blocks after the evidence, the excuse or the agent's start */
+    int64_t evidence_ms;     /* the latest signature; of a sentry, the latest new block in sync */
+    int64_t watched_ms;      /* the agent has started */
+    int64_t excused_ms;      /* an excuse has last applied */
+    int64_t block_ms;        /* the latest block that the agent knows of was made */
+    bool is_dated_by_header; /* it was not seen to arrive, so block_ms can be too much */
+    uint64_t blocks_since;   /* blocks after the evidence, the excuse or the agent's start */
 
     int64_t pace_ms;        /* the usual time between two blocks */
     int64_t idle_ms;        /* the longest normal one on a chain that idles; 0 on any other */

@@ -15,6 +15,7 @@ struct dated_block {
     uint64_t height;     /* 0: there is none */
     struct instant time; /* of its header */
     int64_t made_ms;
+    bool is_dated_by_header; /* it was not seen to arrive */
 };
 
 /* The node, by the alarm's own requests. */

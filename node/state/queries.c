@@ -223,5 +223,7 @@ int64_t agent_silent_ms(const struct agent *agent, int64_t least_ms)
                             : instant_since(agent_now(), pulse->time);
     int64_t usual_ms =
         agent_may_idle(agent) ? longest_normal_gap_ms(agent) : STILL_BLOCKS * agent_block_ms(agent);
+    if (agent_may_idle(agent) && agent->follow.block_seen_ms == 0)
+        usual_ms *= 2; /* an empty block's header has the time of the block before it */
     return silent_ms > usual_ms && silent_ms > least_ms ? silent_ms : 0;
 }

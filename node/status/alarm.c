@@ -148,6 +148,7 @@ static struct alarm_facts gather_facts(struct agent *agent)
         .watched_ms = track_duration_ms(&alarm->started_ms, true),
         .excused_ms = measure_age_ms(alarm->excused_ms),
         .block_ms = measure_block_age_ms(&alarm->latest),
+        .is_dated_by_header = alarm->latest.is_dated_by_header,
         .blocks_since = height_before(height_at(alarm->latest.height), from).n,
         .pace_ms = alarm->pace_ms > 0 ? alarm->pace_ms : UNMEASURED_PACE_MS,
         .idle_ms = agent_get_idle_gap_ms(agent),

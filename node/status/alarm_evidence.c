@@ -26,6 +26,7 @@ static struct dated_block date_block(uint64_t height, struct instant time, bool 
     int64_t age_ms = instant_since(agent_now(), time);
     return (struct dated_block){.height = height,
                                 .time = time,
+                                .is_dated_by_header = !is_new,
                                 .made_ms = zclock_mono() - (is_new || age_ms < 0 ? 0 : age_ms)};
 }
 

@@ -85,6 +85,19 @@ static void an_idle_chain_counts_until_its_empty_block_is_due(void **state)
     assert_answer(facts, "overdue");
 }
 
+static void an_empty_block_is_one_interval_younger_than_its_header(void **state)
+{
+    (void)state;
+    struct alarm_facts facts = make_stuck_validator(6 * MINUTE_MS);
+    facts.idle_ms = 330 * SECOND_MS;
+    assert_answer(facts, "overdue");
+    facts.is_dated_by_header = true;
+    assert_answer(facts, "idle-chain");
+    assert_false(alarm_is_node_silent(&facts));
+    facts.evidence_ms = facts.block_ms = 2 * facts.idle_ms;
+    assert_answer(facts, "overdue");
+}
+
 /* --- each excuse ends --- */
 
 static void a_turn_excuses_for_its_planned_time(void **state)
@@ -202,6 +215,7 @@ int main(void)
         cmocka_unit_test(new_blocks_are_no_evidence_for_a_validator),
         cmocka_unit_test(a_restart_of_the_agent_buys_little_time),
         cmocka_unit_test(an_idle_chain_counts_until_its_empty_block_is_due),
+        cmocka_unit_test(an_empty_block_is_one_interval_younger_than_its_header),
         cmocka_unit_test(a_turn_excuses_for_its_planned_time),
         cmocka_unit_test(being_out_of_the_set_excuses_while_blocks_come),
         cmocka_unit_test(a_proven_halt_excuses_but_allows_a_restart),
