@@ -34,6 +34,7 @@ struct agent_alarm {
     struct dated_block evidence; /* the latest block with a signature; of a sentry, in sync */
     struct dated_block latest;   /* that the node or the feed has shown */
     int64_t pace_ms;             /* the latest that was measured; 0: none */
+    int64_t regular_gap_ms; /* the longest between the latest blocks if they were regular, or 0 */
     /* These are when something began or last happened; 0: it has not, or is over. */
     int64_t started_ms, excused_ms, turn_ms, state_sync_ms, step_ms;
     uint64_t counted_from; /* the latest block at the agent's start, or while an excuse applied */

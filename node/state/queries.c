@@ -165,19 +165,28 @@ int64_t agent_pace_ms(const struct agent *agent)
     return ms > 0 ? ms : settings_ms(agent->settings, SETTING_CHARTER_BLOCK_TIME);
 }
 
-/* Returns whether the view's blocks have all come without a long gap. Most applications change
- * their state in every block, which forces the next one whatever config.toml says. */
-static bool has_regular_blocks(const struct agent *agent, const struct view *view)
+int64_t agent_measure_longest_gap_ms(const struct agent *agent)
 {
+    const struct view *view = agent_view(agent);
+    int64_t longest_ms = 0;
+    if (!view)
+        return -1;
     struct height at = view_head(view);
-    int64_t most_ms = STILL_BLOCKS * agent_block_ms(agent);
     for (uint32_t i = 0; i + 2 < VIEW_BLOCKS_KEPT; i++, at.n--) {
         const struct view_pulse *pulse = view_pulse(view, at),
                                 *before = view_pulse(view, height_before(at, 1));
-        if (!pulse || !before || instant_since(pulse->time, before->time) > most_ms)
-            return false;
+        if (!pulse || !before)
+            return -1;
+        int64_t gap_ms = instant_since(pulse->time, before->time);
+        longest_ms = gap_ms > longest_ms ? gap_ms : longest_ms;
     }
-    return true;
+    return longest_ms;
+}
+
+bool agent_has_regular_blocks(const struct agent *agent)
+{
+    int64_t gap_ms = agent_measure_longest_gap_ms(agent);
+    return gap_ms >= 0 && gap_ms <= STILL_BLOCKS * agent_block_ms(agent);
 }
 
 bool agent_may_idle(const struct agent *agent)
@@ -187,7 +196,7 @@ bool agent_may_idle(const struct agent *agent)
     if (!view)
         return false;
     return !view_empty_blocks(view) ||
-           (idle_ms > 0 && (idle_ms < INT64_MAX || !has_regular_blocks(agent, view)));
+           (idle_ms > 0 && (idle_ms < INT64_MAX || !agent_has_regular_blocks(agent)));
 }
 
 /* Returns the longest time without a block that is normal on a chain that waits for

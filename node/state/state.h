@@ -444,6 +444,11 @@ int64_t agent_silent_ms(const struct agent *agent, int64_t least_ms);
 /* The chain counts as stopped after this long without a block. A validator that does not sign does
  * not propose either, so even a fast chain waits whenever that one should propose. */
 #define HALTED_MS 30000
+/* Returns the longest time between two of the view's blocks, or -1 if it has too few. */
+int64_t agent_measure_longest_gap_ms(const struct agent *agent);
+/* Returns whether the view's blocks have all come without a long gap. Most applications change
+ * their state in every block, which forces the next one whatever config.toml says. */
+bool agent_has_regular_blocks(const struct agent *agent);
 /* Returns whether the chain produces blocks only when there are transactions. */
 bool agent_may_idle(const struct agent *agent);
 /* Returns the longest time without a block that is normal on such a chain, or 0 on any other. Without

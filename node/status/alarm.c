@@ -127,6 +127,26 @@ static bool is_out_of_set(const struct agent *agent)
            !status->head_only && memcmp(status->address, agent->self.validator, ADDRESS_SIZE) == 0;
 }
 
+/* Measures how blocks come. The results stay while the view has too few of them. */
+static void measure_blocks(struct agent *agent)
+{
+    struct agent_alarm *alarm = &agent->alarm;
+    int64_t pace_ms = agent_block_ms(agent), gap_ms = agent_measure_longest_gap_ms(agent);
+    if (pace_ms > 0)
+        alarm->pace_ms = pace_ms;
+    if (gap_ms >= 0 && view_empty_blocks(agent_view(agent)))
+        alarm->regular_gap_ms = agent_has_regular_blocks(agent) ? gap_ms : 0;
+}
+
+/* Returns the longest normal time without a block on a chain that idles, or 0 on any other. Regular
+ * blocks disprove config.toml only if they come sooner than it says: empty ones are regular too. */
+static int64_t find_idle_gap_ms(const struct agent *agent)
+{
+    int64_t gap_ms = agent->alarm.regular_gap_ms;
+    bool is_disproved = gap_ms > 0 && gap_ms < agent->guard.progress.idle_ms;
+    return is_disproved ? 0 : agent_get_idle_gap_ms(agent);
+}
+
 static void add_turn_facts(struct agent *agent, struct alarm_facts *facts)
 {
     const struct coord_memory *memory = agent_find_turn_memory(agent);
@@ -151,7 +171,7 @@ static struct alarm_facts gather_facts(struct agent *agent)
         .is_dated_by_header = alarm->latest.is_dated_by_header,
         .blocks_since = height_before(height_at(alarm->latest.height), from).n,
         .pace_ms = alarm->pace_ms > 0 ? alarm->pace_ms : UNMEASURED_PACE_MS,
-        .idle_ms = agent_get_idle_gap_ms(agent),
+        .idle_ms = find_idle_gap_ms(agent),
         .has_unseen_blocks = guard_chain_height(agent) > alarm->latest.height + PAST_BLOCKS,
         .is_halt_proven = guard_is_halt_proven(agent),
         .is_sentry = alarm_watches_sentry(agent),
@@ -166,9 +186,7 @@ static struct alarm_facts gather_facts(struct agent *agent)
 void alarm_poll(struct agent *agent)
 {
     struct agent_alarm *alarm = &agent->alarm;
-    int64_t pace_ms = agent_block_ms(agent);
-    if (pace_ms > 0)
-        alarm->pace_ms = pace_ms;
+    measure_blocks(agent);
     if (alarm->counted_from == 0)
         alarm->counted_from = alarm->latest.height;
     alarm_ask_node(agent);
