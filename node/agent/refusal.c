@@ -205,10 +205,11 @@ static json_t *refuse_if_node_cannot_restart(const struct agent *agent,
 static json_t *refuse_if_migrating(const struct agent *agent, const struct agent_request *request)
 {
     bool only_restarts = request->question == ASK_REBOOT && !*request->target && !request->restore;
-    if (!only_restarts || request->now || !agent->alarm.is_migrating)
+    bool might_migrate = agent->alarm.is_migrating || agent->alarm.might_migrate_unseen;
+    if (!only_restarts || request->now || !might_migrate)
         return NULL;
     return json_refusal(COMMAND_REFUSED, "migrating",
-                        "the new version is busy and has not opened its RPC, so it might be "
+                        "the new version has not opened its RPC, so it might be "
                         "migrating the data: wait, or interrupt it with `stagger reboot --now`");
 }
 

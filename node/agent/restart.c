@@ -90,9 +90,9 @@ static json_t *list_costs(const struct agent *agent)
                                                  "until this node is back"));
     if (group.code)
         json_array_append_new(costs, json_sprintf("its group is overruled: %s", group.sentence));
-    if (agent->alarm.is_migrating)
+    if (agent->alarm.is_migrating || agent->alarm.might_migrate_unseen)
         json_array_append_new(
-            costs, json_string("the node is busy, and a migration of its data "
+            costs, json_string("the node might be busy, and a migration of its data "
                                "would have to begin again, or might leave them damaged"));
     return costs;
 }

@@ -36,14 +36,15 @@ struct agent_alarm {
     int64_t pace_ms;             /* the latest that was measured; 0: none */
     int64_t regular_gap_ms; /* the longest between the latest blocks if they were regular, or 0 */
     /* These are when something began or last happened; 0: it has not, or is over. */
-    int64_t started_ms, excused_ms, turn_ms, state_sync_ms, step_ms;
+    int64_t started_ms, excused_ms, turn_ms, state_sync_ms, step_ms, worked_ms;
     uint64_t counted_from; /* the latest block at the agent's start, or while an excuse applied */
     uint64_t step_mark;    /* changes when an upgrade's step makes progress */
     struct node_progress works;
     /* These are the conclusions of the latest poll. */
     enum alarm_answer answer;
-    bool is_silent;    /* alarm_is_node_silent() */
-    bool is_migrating; /* a new version works, and has not opened its RPC */
+    bool is_silent;            /* alarm_is_node_silent() */
+    bool is_migrating;         /* a new version works, and has not opened its RPC */
+    bool might_migrate_unseen; /* it has not opened it, and its work cannot be watched */
 };
 
 /* A peer of the node or of a member of its group that is not the operator's own. */

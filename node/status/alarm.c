@@ -12,6 +12,7 @@
 
 #define AROUND_BLOCKS 12 /* that a turn takes in addition to its work */
 #define UNMEASURED_PACE_MS 6000
+#define MIGRATION_PAUSE_MS 30000 /* a migration can rest for so long */
 #define PAST_BLOCKS 2 /* nodes can have stored so many blocks beyond an upgrade's height */
 
 /* Returns how long ago `at_ms` was, or ALARM_NEVER for 0. */
@@ -81,12 +82,14 @@ static bool can_watch_work(const struct agent *agent)
 static void watch_migration(struct agent *agent)
 {
     struct agent_alarm *alarm = &agent->alarm;
-    bool is_watched = might_migrate(agent) && can_watch_work(agent);
+    bool is_possible = might_migrate(agent), is_watched = is_possible && can_watch_work(agent);
     if (!is_watched)
         alarm->works = (struct node_progress){.sampled_ms = 0};
-    alarm->is_migrating =
-        is_watched && node_progress_is_active(&alarm->works, runtime_pid(agent->runtime),
-                                              place_home(agent->settings));
+    else if (node_progress_is_active(&alarm->works, runtime_pid(agent->runtime),
+                                     place_home(agent->settings)))
+        alarm->worked_ms = zclock_mono();
+    alarm->is_migrating = is_watched && measure_age_ms(alarm->worked_ms) < MIGRATION_PAUSE_MS;
+    alarm->might_migrate_unseen = is_possible && !is_watched;
 }
 
 /* Adds the facts about an upgrade in progress. A migration that cannot be watched counts as a step
@@ -106,9 +109,8 @@ static void add_upgrade_facts(struct agent *agent, struct alarm_facts *facts)
     if (mark != alarm->step_mark)
         alarm->step_ms = 0;
     alarm->step_mark = mark;
-    facts->step_ms =
-        track_duration_ms(&alarm->step_ms, is_switching || halt.is_stepping ||
-                                               (might_migrate(agent) && !can_watch_work(agent)));
+    facts->step_ms = track_duration_ms(&alarm->step_ms, is_switching || halt.is_stepping ||
+                                                            alarm->might_migrate_unseen);
     facts->is_migrating = alarm->is_migrating;
     facts->is_upgrade_past = is_upgrade_past(agent, &halt);
 }
