@@ -29,6 +29,12 @@ struct alarm_sight {
     uint64_t checked_height;    /* whose signatures were read last */
 };
 
+/* The start of an excuse, which a file in agent.dir keeps so that its deadline outlives the agent. */
+struct excuse_start {
+    int64_t since_ms; /* 0: it has not begun, or is over */
+    bool is_removed;  /* the file is known to be gone */
+};
+
 struct agent_alarm {
     struct alarm_sight sight;
     struct dated_block evidence; /* the latest block with a signature; of a sentry, in sync */
@@ -36,7 +42,8 @@ struct agent_alarm {
     int64_t pace_ms;             /* the latest that was measured; 0: none */
     int64_t regular_gap_ms; /* the longest between the latest blocks if they were regular, or 0 */
     /* These are when something began or last happened; 0: it has not, or is over. */
-    int64_t started_ms, excused_ms, turn_ms, state_sync_ms, step_ms, worked_ms;
+    int64_t started_ms, excused_ms, step_ms, worked_ms;
+    struct excuse_start turn, state_sync;
     uint64_t counted_from; /* the latest block at the agent's start, or while an excuse applied */
     uint64_t step_mark;    /* changes when an upgrade's step makes progress */
     struct node_progress works;

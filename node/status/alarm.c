@@ -1,15 +1,20 @@
 /* Gathers the excuses and the other facts for the last alarm, and keeps its answer (alarm.h). */
 #include "node/status/alarm.h"
 
+#include <inttypes.h>
 #include <string.h>
 
+#include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
 #include "node/home/places.h"
 #include "node/status/status.h"
 #include "node/upgrade/upgrade.h"
+#include "proto/base/input.h"
 
+#define TURN_FILE "turn-began"
+#define STATE_SYNC_FILE "state-sync-began"
 #define AROUND_BLOCKS 12 /* that a turn takes in addition to its work */
 #define UNMEASURED_PACE_MS 6000
 #define MIGRATION_PAUSE_MS 30000 /* a migration can rest for so long */
@@ -39,6 +44,43 @@ static int64_t track_duration_ms(int64_t *since_ms, bool is_so)
 int64_t alarm_measure_evidence_ms(const struct agent *agent)
 {
     return measure_block_age_ms(&agent->alarm.evidence);
+}
+
+/* --- deadlines that outlive the agent --- */
+
+/* Returns how long ago the excuse began by the file `name`, and writes that if it is missing. If it
+ * cannot be written, the deadline holds until the agent ends. */
+static int64_t recall_excuse_age_ms(const struct agent *agent, const char *name)
+{
+    char text[24] = "";
+    size_t size;
+    bool is_missing;
+    struct fault ignored;
+    uint64_t began_ms;
+    int64_t now_ms = agent_now().ms;
+    if (file_load(agent_dir(agent), name, text, sizeof text - 1, &size, &is_missing, &ignored) &&
+        input_whole(text, &began_ms) && began_ms <= (uint64_t)now_ms)
+        return now_ms - (int64_t)began_ms;
+    snprintf(text, sizeof text, "%" PRId64, now_ms);
+    (void)!file_save(agent_dir(agent), name, text, strlen(text), &ignored);
+    return 0;
+}
+
+/* Returns for how long an excuse has lasted, and begins it if it is new. */
+static int64_t continue_excuse(const struct agent *agent, struct excuse_start *start,
+                               const char *name)
+{
+    if (start->since_ms == 0)
+        *start =
+            (struct excuse_start){.since_ms = zclock_mono() - recall_excuse_age_ms(agent, name)};
+    return measure_age_ms(start->since_ms);
+}
+
+static void end_excuse(const struct agent *agent, struct excuse_start *start, const char *name)
+{
+    if (!start->is_removed)
+        file_remove(agent_dir(agent), name);
+    *start = (struct excuse_start){.is_removed = true};
 }
 
 /* --- an upgrade --- */
@@ -152,10 +194,29 @@ static int64_t find_idle_gap_ms(const struct agent *agent)
 static void add_turn_facts(struct agent *agent, struct alarm_facts *facts)
 {
     const struct coord_memory *memory = agent_find_turn_memory(agent);
-    bool is_in_turn = memory && !coord_between_turns(memory->state);
-    facts->turn_ms = track_duration_ms(&agent->alarm.turn_ms, is_in_turn);
-    if (is_in_turn)
-        facts->planned_ms = memory->expected_ms + AROUND_BLOCKS * facts->pace_ms;
+    facts->turn_ms = ALARM_NEVER;
+    if (!memory)
+        return;
+    if (coord_between_turns(memory->state)) {
+        end_excuse(agent, &agent->alarm.turn, TURN_FILE);
+        return;
+    }
+    facts->turn_ms = continue_excuse(agent, &agent->alarm.turn, TURN_FILE);
+    facts->planned_ms = memory->expected_ms + AROUND_BLOCKS * facts->pace_ms;
+}
+
+/* Returns for how long the node has been in state sync, or ALARM_NEVER if it does not show that now.
+ * Only a block ends it, so a node that keeps exiting gains no time. */
+static int64_t track_state_sync_ms(struct agent *agent)
+{
+    const struct alarm_sight *sight = &agent->alarm.sight;
+    if (!sight->answers)
+        return ALARM_NEVER;
+    if (sight->block.height > 0)
+        end_excuse(agent, &agent->alarm.state_sync, STATE_SYNC_FILE);
+    else if (sight->status.catching_up)
+        return continue_excuse(agent, &agent->alarm.state_sync, STATE_SYNC_FILE);
+    return ALARM_NEVER;
 }
 
 static struct alarm_facts gather_facts(struct agent *agent)
@@ -164,7 +225,6 @@ static struct alarm_facts gather_facts(struct agent *agent)
     const struct alarm_sight *sight = &alarm->sight;
     uint64_t from =
         alarm->evidence.height > alarm->counted_from ? alarm->evidence.height : alarm->counted_from;
-    bool is_in_state_sync = sight->answers && sight->status.catching_up && sight->block.height == 0;
     struct alarm_facts facts = {
         .evidence_ms = alarm_measure_evidence_ms(agent),
         .watched_ms = track_duration_ms(&alarm->started_ms, true),
@@ -179,7 +239,7 @@ static struct alarm_facts gather_facts(struct agent *agent)
         .is_sentry = alarm_watches_sentry(agent),
         .is_out_of_set = is_out_of_set(agent),
         .rose_ms = measure_age_ms(sight->rose_ms),
-        .state_sync_ms = track_duration_ms(&alarm->state_sync_ms, is_in_state_sync)};
+        .state_sync_ms = track_state_sync_ms(agent)};
     add_turn_facts(agent, &facts);
     add_upgrade_facts(agent, &facts);
     return facts;
