@@ -12,6 +12,7 @@
 #include "node/upgrade/upgrade.h"
 
 #define NAME "restart"
+#define RETURN_MS 60000 /* after its start, the node has so long to give evidence */
 
 /* --- the request --- */
 
@@ -130,12 +131,40 @@ void restart_node(struct agent *agent)
         runtime_hurry(agent->runtime);
 }
 
+/* Returns whether a turn is queued that would only restart the node. A command can install something
+ * without a target, and an agreed height withdraws its turn by itself. */
+static bool is_plain_reboot_queued(const struct agent *agent)
+{
+    const struct coord_memory *memory = &agent->core.memory;
+    bool does_more = *runtime_target(agent->runtime) || agent->guard.trial.record.wants_return ||
+                     settings_given(agent->settings, SETTING_COMMAND_REINIT) ||
+                     settings_bool(agent->settings, SETTING_COMMAND_REBOOTS_HOST);
+    return agent_hears_commands(agent) && memory->errand == ERRAND_REBOOT &&
+           coord_between_turns(memory->state) && memory->later_ms == 0 && !does_more &&
+           agent->node.agreed.restart_by == 0;
+}
+
+/* Cancels the queued reboot. Whoever waits for it gets the outcome of this restart. */
+static void replace_queued_reboot(struct agent *agent)
+{
+    struct coord_event cancel = {.kind = EVENT_OPERATOR};
+    cancel.operator.command = COMMAND_CANCEL;
+    for (int i = 0; agent->desk && i < CONTROL_CLIENTS_MAX; i++) {
+        struct agent_waiter *waiter = &agent->desk->waiters[i];
+        waiter->awaits_restart |= waiter->commanded && waiter->own == COMMAND_REBOOT;
+    }
+    agent_say(agent, LEVEL_INFO, "this restart replaces the one that waits for its turn");
+    agent_event(agent, &cancel);
+}
+
 json_t *restart_begin(struct agent *agent, const struct agent_request *request)
 {
     json_t *costs = request->now ? list_costs(agent) : NULL;
     agent_say(agent, LEVEL_INFO, "the operator's command: reboot%s; the node is restarted at once",
               request->now ? " --now" : "");
     restart_node(agent);
+    if (is_plain_reboot_queued(agent))
+        replace_queued_reboot(agent);
     return json_pack("{s:b, s:s, s:o*}", "ok", 1, "text",
                      "the node is being restarted, without a turn", "risks", costs);
 }
