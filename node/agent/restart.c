@@ -213,6 +213,26 @@ void restart_resume(struct agent *agent)
         file_remove(agent_dir(agent), NAME);
 }
 
+/* Returns the failure of a restart after which the node has had its time in vain, or NULL. A node
+ * that migrates or catches up is waited for. A halt or being out of the set has no deadline, and
+ * does not explain a node that does not answer. */
+static json_t *judge_overdue_node(const struct agent *agent)
+{
+    const struct guard_progress *progress = &agent->guard.progress;
+    enum alarm_answer answer = agent->alarm.answer;
+    bool is_working =
+        agent->alarm.is_migrating || (progress->catches_up && guard_is_node_rising(agent));
+    bool is_gone = !progress->answers && (answer == ALARM_HALT || answer == ALARM_OUT_OF_SET);
+    if (zclock_mono() - agent->queries.node_started_ms < RETURN_MS || is_working ||
+        (answer != ALARM_RINGS && !is_gone))
+        return NULL;
+    return json_refusal(COMMAND_FAILED, "node",
+                        "the node was restarted, but %s: `stagger status` shows more",
+                        !progress->answers         ? "it does not answer yet"
+                        : agent_is_follower(agent) ? "nothing shows that it is in sync"
+                                                   : "nothing shows that the validator signs");
+}
+
 json_t *restart_judge_outcome(const struct agent *agent)
 {
     const struct agent_alarm *alarm = &agent->alarm;
@@ -226,7 +246,7 @@ json_t *restart_judge_outcome(const struct agent *agent)
         return json_refusal(COMMAND_FAILED, "node", "the node keeps exiting: %s",
                             agent->guard.cause.last_exit);
     if (!agent->guard.progress.answers || agent->guard.progress.height_ms < started_ms)
-        return NULL;
+        return judge_overdue_node(agent);
     /* A block has the signatures for the one before it, which can be from before the stop. */
     if (alarm->evidence.height > agent->node.restart.height + 2 &&
         alarm->evidence.made_ms > started_ms)
@@ -237,5 +257,6 @@ json_t *restart_judge_outcome(const struct agent *agent)
     else if (alarm->answer == ALARM_IDLE_CHAIN || alarm->answer == ALARM_HALT ||
              alarm->answer == ALARM_UPGRADE_STEP)
         text = "restarted; no block has come since";
-    return text ? json_pack("{s:b, s:s, s:s}", "ok", 1, "code", "done", "text", text) : NULL;
+    return text ? json_pack("{s:b, s:s, s:s}", "ok", 1, "code", "done", "text", text)
+                : judge_overdue_node(agent);
 }
