@@ -1,6 +1,7 @@
 /* Collects the heights that others report, and who of them is a stranger (witness.h). */
 #include "node/guard/witness.h"
 
+#include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -61,6 +62,35 @@ void witness_note_own_node(struct agent *agent, const char *node_id)
         all->own_ids[all->own_id_count++] = id;
 }
 
+/* Returns whether "ID@HOST:PORT" has an address of a private network. Loopback is none: the nodes of
+ * a test network meet there. */
+static bool has_private_address(const char *peer)
+{
+    char host[INET6_ADDRSTRLEN];
+    uint8_t bytes[sizeof(struct in6_addr)];
+    const char *at = strchr(peer, '@');
+    if (!at)
+        return false;
+    if (sscanf(at, "@[%45[^]]", host) == 1)
+        return inet_pton(AF_INET6, host, bytes) == 1 && (bytes[0] & 0xfe) == 0xfc;
+    return sscanf(at, "@%45[^:]", host) == 1 && inet_pton(AF_INET, host, bytes) == 1 &&
+           (bytes[0] == 10 || (bytes[0] == 172 && (bytes[1] & 0xf0) == 16) ||
+            (bytes[0] == 192 && bytes[1] == 168));
+}
+
+/* Takes note of the node's sentries. Many validators without pex list strangers too, so only the
+ * peers in a private network count. */
+static void read_private_sentries(struct agent *agent, const char *home)
+{
+    char value[NODE_CONFIG_VALUE_MAX], *rest = NULL;
+    if (!node_options_find_value(home, "pex", value) || strcmp(value, "false") != 0 ||
+        !node_options_find_value(home, "persistent_peers", value))
+        return;
+    for (char *peer = strtok_r(value, ", ", &rest); peer; peer = strtok_r(NULL, ", ", &rest))
+        if (has_private_address(peer))
+            witness_note_own_node(agent, peer);
+}
+
 void witness_read_own_nodes(struct agent *agent, const char *home)
 {
     static const char *const keys[] = {"private_peer_ids", "unconditional_peer_ids"};
@@ -71,6 +101,7 @@ void witness_read_own_nodes(struct agent *agent, const char *home)
         for (char *id = strtok_r(value, ", ", &rest); id; id = strtok_r(NULL, ", ", &rest))
             witness_note_own_node(agent, id);
     }
+    read_private_sentries(agent, home);
 }
 
 /* --- chain.others --- */

@@ -5,7 +5,8 @@
  *     the group's members, their peers asked by group/watch.c
  *
  * A node is the operator's own if it is a member of the group, or in private_peer_ids or
- * unconditional_peer_ids of the node's config.toml. */
+ * unconditional_peer_ids of the node's config.toml. With pex = false, so is one of persistent_peers
+ * that has a private address. */
 #ifndef STAGGER_NODE_GUARD_WITNESS_H
 #define STAGGER_NODE_GUARD_WITNESS_H
 
