@@ -226,11 +226,11 @@ static json_t *judge_overdue_node(const struct agent *agent)
     if (zclock_mono() - agent->queries.node_started_ms < RETURN_MS || is_working ||
         (answer != ALARM_RINGS && !is_gone))
         return NULL;
+    const char *lack = agent_is_follower(agent) ? "nothing shows that it is in sync"
+                                                : "nothing shows that the validator signs";
     return json_refusal(COMMAND_FAILED, "node",
                         "the node was restarted, but %s: `stagger status` shows more",
-                        !progress->answers         ? "it does not answer yet"
-                        : agent_is_follower(agent) ? "nothing shows that it is in sync"
-                                                   : "nothing shows that the validator signs");
+                        progress->answers ? lack : "it does not answer yet");
 }
 
 json_t *restart_judge_outcome(const struct agent *agent)
