@@ -274,7 +274,11 @@ static void note_second_signer_risks(const struct check *check)
 {
     const struct settings *settings = check->settings;
     const char *home = place_home(settings);
+    char key_file[PLACE_MAX];
     if (!home || settings_role(settings) == ROLE_FOLLOWER || place_signs_remotely(home))
+        return;
+    place_find_key_file(home, key_file);
+    if (!disk_allows(key_file, F_OK) && errno == ENOENT)
         return;
     if (settings_bool(settings, SETTING_RUNTIME_SIGNS_ON))
         note(check, "runtime.signs_on: the node has a key file and no remote signer "

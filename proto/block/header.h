@@ -164,12 +164,11 @@ MUST_CHECK bool header_check_commit(const struct header *header, const struct co
                                     struct fault *fault);
 MUST_CHECK bool header_check_data(const struct header *header, const struct tx_bytes *txs,
                                   uint32_t count, struct fault *fault);
-MUST_CHECK bool header_check_results(
-    const struct header *next, const struct tx_result *results, uint32_t count,
-    struct fault *fault); /* Does the same with their results_hash(). */
+MUST_CHECK bool header_check_results(const struct header *next, const struct tx_result *results,
+                                     uint32_t count, struct fault *fault); /* of height - 1 */
+/* Does the same with their results_hash(). */
 MUST_CHECK bool header_check_results_hash(const struct header *next, const struct hash *computed,
                                           struct fault *fault);
-/* of height - 1 */
 /* Evidence is not read: where there is none, evidence_hash must say so, and the other way round. */
 MUST_CHECK bool header_check_evidence(const struct header *header, uint32_t count,
                                       struct fault *fault);

@@ -8,11 +8,12 @@
 #define STAGGER_PROTO_MESSAGE_INTERNAL_H
 
 #include <protobuf-c/protobuf-c.h>
+#include <stdbool.h>
 
 #include "proto/message/arena.h"
 
-/* The bytes, in the arena and not more than before; NULL when they are no message at all. */
+/* The bytes, in the arena and not more than before; NULL when they are no message at all. `only_known` leaves out unknown fields. */
 uint8_t *shorten(struct arena *arena, const ProtobufCMessageDescriptor *descriptor,
-                 const uint8_t *bytes, size_t size, size_t *shorter);
+                 const uint8_t *bytes, size_t size, size_t *shorter, bool only_known);
 
 #endif

@@ -24,17 +24,17 @@ static bool read_number(const uint8_t **at, const uint8_t *end, uint64_t *value)
 /* The message in a field of bytes, shortened too; what is none stays as it is. NULL: it is broken. */
 static const uint8_t *shorten_inner(struct arena *arena,
                                     const ProtobufCMessageDescriptor *descriptor, uint32_t field,
-                                    const uint8_t *bytes, size_t *size)
+                                    const uint8_t *bytes, size_t *size, bool only_known)
 {
     const ProtobufCFieldDescriptor *known =
         protobuf_c_message_descriptor_get_field(descriptor, field);
     return known && known->type == PROTOBUF_C_TYPE_MESSAGE
-               ? shorten(arena, known->descriptor, bytes, *size, size)
+               ? shorten(arena, known->descriptor, bytes, *size, size, only_known)
                : bytes;
 }
 
 uint8_t *shorten(struct arena *arena, const ProtobufCMessageDescriptor *descriptor,
-                 const uint8_t *bytes, size_t size, size_t *shorter)
+                 const uint8_t *bytes, size_t size, size_t *shorter, bool only_known)
 {
     static const uint8_t fixed[8] = {[FIXED_64] = 8, [FIXED_32] = 4};
     const uint8_t *at = bytes, *end = bytes + size;
@@ -51,8 +51,13 @@ uint8_t *shorten(struct arena *arena, const ProtobufCMessageDescriptor *descript
         if (length > (size_t)(end - at))
             return NULL;
         const uint8_t *value = at;
+        if (only_known &&
+            !protobuf_c_message_descriptor_get_field(descriptor, (unsigned)(tag >> 3))) {
+            at += length;
+            continue;
+        }
         if ((tag & 7) == BYTES)
-            value = shorten_inner(arena, descriptor, (uint32_t)(tag >> 3), at, &left);
+            value = shorten_inner(arena, descriptor, (uint32_t)(tag >> 3), at, &left, only_known);
         if (!value)
             return NULL;
         to += wire_varint(to, tag);

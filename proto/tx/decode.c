@@ -6,7 +6,7 @@
 
 #include "proto/tx/internal.h"
 
-/* Enough for the largest transaction and its copies at each level. Only one that is padded with tiny fields needs more. */
+/* Enough for the largest transaction and its copies at each level. Only one with countless tiny messages needs more. */
 #define DECODED_MAX (6 * TX_SIZE_MAX)
 
 static bool memory_short(struct fault *fault)

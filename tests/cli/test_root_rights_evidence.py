@@ -169,7 +169,7 @@ class NodeOptions(Host):
         words = "start", "--home", self.home, "--consensus.double_sign_check_height", "5"
         for user in (OTHER, 0, USER):
             self.start_process(user, *words, lock=self.table if user == OTHER else None)
-            self.assertEqual("double_sign_check_height" in self.run_stagger("run", "--check-config")[1], user == USER, user)
+            self.assertEqual("set it to 0" in self.run_stagger("run", "--check-config")[1], user == USER, user)
 
 
 class Questions(Host):
@@ -281,4 +281,4 @@ class ClosedFolder(Host):
             with self.subTest(folder=folder.name, mode=mode):
                 settings.unlink()
                 settings.symlink_to(write(folder / "linked.toml", text, mode))
-                self.assertEqual("double_sign_check_height" in self.run_stagger("run", "--check-config")[1], is_read)
+                self.assertEqual("set it to 0" in self.run_stagger("run", "--check-config")[1], is_read)
