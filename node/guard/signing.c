@@ -90,12 +90,13 @@ static bool has_chain_halted_at_copy(const struct agent *agent)
 }
 
 /* Records the height that other nodes first report after this node has gone down, and clears it
- * when the node runs. */
+ * when the node runs. In an upgrade with a halt there is none, because the network can still return
+ * to heights that it has passed. */
 static void record_height_while_down(struct agent *agent, bool is_down)
 {
     struct guard_signing *s = &agent->guard.signing;
     const struct height_report *others = &agent->guard.progress.others;
-    if (!is_down)
+    if (!is_down || agent->life.suspended)
         s->down_height = 0;
     else if (s->down_height == 0 && s->was_down && others->heard_ms >= s->read_ms)
         s->down_height = others->height;

@@ -10,6 +10,7 @@ import functools
 import hashlib
 import http.server
 import json
+import os
 import random
 import re
 import signal
@@ -26,6 +27,7 @@ import pytest
 from tests.fleet.place import Place, own_world
 from tests.support.agent_case import FAKETIME, Agent, clock_of
 from tests.support.net import GONE, STAGGER, Devnet, ask, poll
+from tests.support.spare import STATE
 
 OLD, GOOD, BAD = "v0.4.13", "v0.4.14", "v0.4.15-no-start"
 AHEAD_S = 45  # the vote takes 10 s, and the agent checks the plan every 30 s
@@ -306,6 +308,27 @@ class WithoutGossip(Upgraded):
             self.assertEqual(status, 0, said)
             self.assertIn(f"{GOOD} is running, and is final", said)
         self.assertEqual(self.seen()[0], "alone-2")
+
+
+class OnTrial(Upgraded):
+    count = 4
+
+    def test_a_copy_that_is_not_final_is_not_put_back(self) -> None:
+        """The node may have signed more than the copy says, and the network can still return to those heights."""
+        self.agent.write(chain__others=self.net.urls[1])
+        for agent in self.agents:
+            agent.start()
+        self.agent.runs()
+        self.propose(GOOD, 1, "alone-1", more=("--instate",))
+        poll(lambda: "it can be rolled back" in self.agent.tail(), "the new version makes blocks", PATIENCE_S, 0.1)
+        self.net.next_blocks(10)
+        node = self.net.pid(0)
+        os.kill(node, signal.SIGSTOP)
+        (self.home / STATE).write_text('{"height": "0", "round": 0, "step": 0}')
+        os.kill(node, signal.SIGKILL)
+        poll(lambda: "its signing state is lower" in self.agent.tail(), "the start is refused", PATIENCE_S, 0.2)
+        self.net.next_blocks(24, 1)
+        self.assertEqual(self.net.pid(0), 0, self.agent.tail())
 
 
 class ByHeight(Upgraded):
