@@ -96,7 +96,7 @@ const char *alarm_get_code(enum alarm_answer answer);
 
 /* What one kind of source has reported lately. */
 struct halt_witness {
-    uint32_t count;   /* of the nodes behind it; 0: there is no such report */
+    uint32_t count;   /* of the nodes that report it; 0: there is no such report */
     uint64_t height;  /* their latest block */
     int64_t still_ms; /* for how long that is known not to have risen */
 };

@@ -144,7 +144,7 @@ static bool is_plain_reboot_queued(const struct agent *agent)
            agent->node.agreed.restart_by == 0;
 }
 
-/* Cancels the queued reboot. Whoever waits for it gets the outcome of this restart. */
+/* Cancels the queued reboot. A command that waits for it gets the outcome of this restart. */
 static void replace_queued_reboot(struct agent *agent)
 {
     struct coord_event cancel = {.kind = EVENT_OPERATOR};
@@ -247,7 +247,7 @@ json_t *restart_judge_outcome(const struct agent *agent)
                             agent->guard.cause.last_exit);
     if (!agent->guard.progress.answers || agent->guard.progress.height_ms < started_ms)
         return judge_overdue_node(agent);
-    /* A block has the signatures for the one before it, which can be from before the stop. */
+    /* A block has the signatures for the previous block, which can be from before the stop. */
     if (alarm->evidence.height > agent->node.restart.height + 2 &&
         alarm->evidence.made_ms > started_ms)
         text = agent_is_follower(agent) ? "restarted, and in sync again"

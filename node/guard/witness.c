@@ -62,7 +62,7 @@ void witness_note_own_node(struct agent *agent, const char *node_id)
         all->own_ids[all->own_id_count++] = id;
 }
 
-/* Returns whether "ID@HOST:PORT" has an address of a private network. Loopback is none: the nodes of
+/* Returns whether "ID@HOST:PORT" has an address of a private network. Loopback does not count: the nodes of
  * a test network meet there. */
 static bool has_private_address(const char *peer)
 {

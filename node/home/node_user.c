@@ -76,7 +76,7 @@ static int open_own_data(int home, uid_t owner)
                                                                : -1;
 }
 
-/* Returns the node that has locked a database in the open home, or 0. A command such as `gaiad export` is none. */
+/* Returns the node that has locked a database in the open home, or 0. A command such as `gaiad export` does not count. */
 static pid_t find_locking_node(int home, uid_t owner)
 {
     static const char *const databases[] = {"application.db", "blockstore.db", "state.db"};

@@ -82,9 +82,9 @@ static struct advice advise_on_silent_node(const struct agent *agent)
     bool is_busy =
         agent->alarm.is_migrating ||
         (sight->answers && own + CONCERN_BEHIND_BLOCKS < head && guard_is_node_rising(agent));
-    const struct advice mend =
+    const struct advice cause =
         is_busy ? (struct advice){.text = ""} : advise_on_no_signature(agent);
-    struct advice advice = {.remedy = shell_has_command(&mend.remedy) ? mend.remedy : log.remedy};
+    struct advice advice = {.remedy = shell_has_command(&cause.remedy) ? cause.remedy : log.remedy};
     char state[160], peers[STATUS_PEERS_MAX];
     if (!sight->answers)
         snprintf(state, sizeof state, "does not answer%s",
@@ -100,7 +100,7 @@ static struct advice advise_on_silent_node(const struct agent *agent)
     else
         snprintf(state, sizeof state, "is at block %" PRIu64, own);
     text_fit(advice.text, sizeof advice.text, "its node %s%s; %s%s%s", state,
-             status_describe_peers(agent, peers), mend.text, *mend.text ? "; " : "", log.text);
+             status_describe_peers(agent, peers), cause.text, *cause.text ? "; " : "", log.text);
     return advice;
 }
 
