@@ -111,9 +111,12 @@ static bool read_state_file(const struct agent *agent, struct key_own *own)
                        (runtime_driver(agent->settings)->is_parent && !agent->life.suspended));
 }
 
-/* Returns whether the node is down. In a maintenance it is, unless something shows that it runs: not every driver can tell. */
+/* Returns whether the node is down, also if it only waits for its supervisor to start it again. In a maintenance it is, unless something
+ * shows that it runs: not every driver can tell. */
 static bool is_node_down(const struct agent *agent)
 {
+    if (agent->runtime && runtime_has_exited(agent->runtime) && !guard_is_node_seen_running(agent))
+        return true;
     return agent_is_in_maintenance(agent) && agent->node.step == STEP_NONE
                ? !guard_is_node_seen_running(agent)
                : guard_is_node_down(agent);
