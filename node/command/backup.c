@@ -21,21 +21,21 @@
 #include "node/base/rights.h"
 #include "node/backup/folder.h"
 
-#define PROGRESS_S 1
+#define PROGRESS_MS 1000
 #define MB ((uint64_t)1000000)
 #define LATEST "latest"
 
 struct wishes {
     bool json, settings, force;
-    time_t told; /* when progress last was */
+    int64_t told_ms; /* when progress was last printed */
 };
 
 static bool on_progress(void *owner, uint64_t done, uint64_t all)
 {
-    time_t *told = owner, now = time(NULL);
-    if (now < *told + PROGRESS_S || all == 0)
+    int64_t *told_ms = owner, now_ms = zclock_mono();
+    if (now_ms < *told_ms + PROGRESS_MS || all == 0)
         return true;
-    *told = now;
+    *told_ms = now_ms;
     printf("%" PRIu64 " of %" PRIu64 " MB copied\n", done / MB, all / MB);
     (void)fflush(stdout);
     return true;
@@ -62,9 +62,9 @@ static bool begin(struct command_call *call, struct backup *backup)
     holder = getpid();
     (void)atexit(end_hold);
     struct wishes *wishes = call->wishes;
-    wishes->told = time(NULL);
+    wishes->told_ms = zclock_mono();
     backup->progress = on_progress;
-    backup->owner = &wishes->told;
+    backup->owner = &wishes->told_ms;
     return true;
 }
 

@@ -328,7 +328,7 @@ class RootsUsualWork(Case):
     def check_backup_and_restore(self, backups):
         table = self.home / "data/application.db/000001.ldb"
         owner = table.stat().st_uid
-        name = Path(self.expect_success("backup", "make").split()[0]).name
+        name = Path(re.search(r"(\S+) has been made", self.expect_success("backup", "make"))[1]).name  # progress can come first
         self.assertTrue((backups / name).is_dir())
         table.unlink()
         self.expect_success("backup", "restore", name)
