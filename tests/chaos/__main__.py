@@ -15,7 +15,7 @@ from collections import Counter
 from pathlib import Path
 
 from .history import History
-from .invariants import DESIGNED, INVARIANTS
+from .judge import DESIGNED, INVARIANTS
 from .machine.sandbox import Unavailable
 from .runner import SOURCE, Result, Runner, build_released
 from .shrink import shrink

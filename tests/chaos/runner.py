@@ -15,7 +15,7 @@ from pathlib import Path
 from . import network
 from .history import History
 from .host.agent import STAGGER
-from .invariants import INVARIANTS, Violation, judge
+from .judge import INVARIANTS, Violation, judge
 from .machine import clock, puppets
 from .machine.sandbox import Failure, Sandbox
 from .play import make_template, play_story

@@ -1,7 +1,7 @@
 """A spare with the validator's key takes over while the host's node is down. It is a devnet node with a separate home and port.
 
 The devnet runs one node for each validator. So the operator stops the spare when the host's node starts, and the judge is left to say
-whether that start was stagger's fault (spare_invariant.py).
+whether that start was stagger's fault (judge/spare.py).
 """
 import asyncio
 import shutil

@@ -109,7 +109,7 @@ GROUP = """
 HOST = """
 ## The agent's host
 
-The [chaos test](chaos/README.md) runs the real program on real files, and `tests/chaos/invariants.py` judges it. `host_search` explores the pure
+The [chaos test](chaos/README.md) runs the real program on real files, and `tests/chaos/judge/` judges it. `host_search` explores the pure
 decisions about a start, about a spare with the key and about a new version, and notices all {host} broken variants of them. For `no-more-rights`,
 `tests/cli/test_root_rights.py` also types every command as root in a hostile home.
 
@@ -134,7 +134,7 @@ def row(*cells):
 
 def list_host_rows():
     """Returns a row for each invariant of the chaos test."""
-    judge = (SOURCE / "tests" / "chaos" / "invariants.py").read_text()
+    judge = (SOURCE / "tests" / "chaos" / "judge" / "__init__.py").read_text()
     broken = re.findall(r"^([A-Z_]+)  .*\n    by chaos ([a-z-]+) (\d+)$", (SOURCE / "tests" / "mutations" / "variants.txt").read_text(), re.MULTILINE)
     return [row(f"`{name}`", f"`{function}()`", ", ".join(f"{variant} (seed {seed})" for variant, by, seed in broken if by == name))
             for name, function in re.findall(r'"([a-z-]+)": Invariant\((\w+)', judge)]

@@ -1,7 +1,7 @@
 """Judges `one-signer` next to a spare with the key. It applies where the agent has chain.others, and so can see the spare's blocks."""
 from collections.abc import Iterator
 
-from .history import Actor, History, Shift, Status
+from ..history import Actor, History, Shift, Status
 
 SEEN_BLOCKS = 4  # of the spare: a power cut can explain one, and the latest is not complete
 NOTICED_BLOCKS = 10

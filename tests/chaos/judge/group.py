@@ -1,9 +1,10 @@
 """Judges the promise of coord/GROUP.md, with the default slot and trial. The host has the first of three slots."""
 from collections.abc import Iterator
 
-from .history import FOREVER, Event, History, Run
-from .machine.clock import EPOCH_S
-from .network import BLOCK_S
+from ..history import FOREVER, Event, History, Run
+from ..machine.clock import EPOCH_S
+from ..network import BLOCK_S
+from .facts import Violation, Violations
 
 SLOT_S, WINDOW_S, TRIAL_S = 180, 60, 300
 ROTATION_S = 3 * SLOT_S
@@ -59,3 +60,7 @@ def list_broken_promises(history: History) -> Iterator[tuple[float, str, str]]:
             yield at, "stopped the only sentry to which the validator was connected", ""
         elif (EPOCH_S + at) % ROTATION_S > WINDOW_S + NOTICED_S and not has_right_of_way:
             yield at, "stopped a healthy node outside of its window", f"{(EPOCH_S + at) % ROTATION_S:.0f} s into the rotation"
+
+
+def check_group_keeps(history: History) -> Violations:
+    return (Violation(*broken) for broken in list_broken_promises(history))

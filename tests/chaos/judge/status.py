@@ -1,0 +1,153 @@
+"""Judges what stagger says about the node: `true-status`."""
+import calendar
+import re
+import time
+from typing import Any
+
+from ..history import (
+    FOREVER,
+    HALTING_NODES,
+    Actor,
+    Block,
+    Event,
+    History,
+    Status,
+    is_whole,
+)
+from ..machine.clock import EPOCH_S
+from ..network import BLOCK_S
+from .facts import (
+    FORGIVEN_BLOCKS,
+    WORK_BY_HAND,
+    Violation,
+    Violations,
+    count_missed,
+    list_changes,
+)
+from .spare import list_wrong_alarms
+
+NOTICED_BLOCKS = 20  # within which the agent has to notice that something is wrong
+
+
+def find_false_calm(history: History, status: Status, blocks: list[Block]) -> str:
+    answer, run = status.answer, history.find_run(status.at)
+    warns = any(concern["level"] != "info" for concern in answer["concerns"])
+    if warns or answer.get("errand") == "maintenance" or len(blocks) < NOTICED_BLOCKS or status.at - status.agent_started_at < 120:
+        return ""
+    explains = any(concern.get("whose") == "upgrade" for concern in answer["concerns"]) or \
+        (answer["concerns"] and run and run.version.works and status.at - run.at < run.version.seconds + 60)
+    claims_health = answer.get("state") in ("IDLE", "DONE") and not explains
+    if claims_health and all(block.missed for block in blocks[-NOTICED_BLOCKS:]):
+        return "no warning while the validator signs nothing"
+    if history.chain == "cosmos" and not any(block.in_set for block in blocks[-NOTICED_BLOCKS:]):
+        return "no warning while the validator is jailed"
+    if claims_health and run and run.version.behaviour == "signs a third" and len(blocks) >= 40 and blocks[-40].at > run.at and \
+            all(block.in_set for block in blocks[-40:]):
+        return "no warning while the validator signs a third of the blocks"
+    return ""
+
+
+def find_missing_alarm(history: History, status: Status, blocks: list[Block]) -> str:
+    if history.chain != "cosmos" or status.at - status.agent_started_at < 180 or status.at - blocks[-1].at > 3 * BLOCK_S:
+        return ""
+    run = history.find_run(status.at)
+    if run and run.version.works and not run.panic and status.at - run.at < 60:  # it is about to sign
+        return ""
+    on_its_way = count_missed(history, status.at) > 0.75 * FORGIVEN_BLOCKS and sum(block.missed for block in blocks[-6:]) >= 4
+    is_critical = any(concern["level"] == "critical" for concern in status.answer["concerns"])
+    return "not critical while the validator is close to jail" if on_its_way and not is_critical else ""
+
+
+def find_unearned_calm(history: History, status: Status, blocks: list[Block]) -> str:
+    """`ok-is-recent`, where no excuse can apply: the chain moves, the agent has no errand, and the node has had time to start. Without
+    chain.others, no one is seen ahead of a node that is busy with an upgrade."""
+    latest, run = blocks[-NOTICED_BLOCKS:], history.find_run(status.at)
+    if not history.has_other_rpcs and any(concern.get("whose") == "upgrade" for concern in status.answer["concerns"]):
+        return ""
+    if len(latest) < NOTICED_BLOCKS or not all(block.missed for block in latest) or status.at - latest[-1].at > 3 * BLOCK_S:
+        return ""
+    recent = [one for one in history.statuses if latest[0].at <= one.at <= status.at]
+    is_excused = any(one.answer.get("errand") not in ("none", None) or one.agent_started_at > latest[0].at for one in recent) or \
+        (run and run.at > latest[0].at and history.chain == "sentry")
+    is_critical = any(concern["level"] == "critical" for concern in status.answer["concerns"])
+    return "" if is_excused or is_critical else "not critical while the node has missed two minutes of blocks"
+
+
+def find_false_role(history: History, status: Status, _: list[Block]) -> str:
+    is_validator = status.answer.get("validator")
+    if history.chain != "sentry":
+        return "a validator passes for a sentry" if is_validator is False else ""
+    has_doubt = any(concern["level"] == "critical" and re.search("for no validator|a validator's key", concern["text"])
+                    for concern in status.answer["concerns"])
+    may_look_signed = history.count_events(0, status.at, Event.DATA_REPLACED_BY_HAND)  # a validator's snapshot brings its signing state
+    return "a sentry is taken for a validator" if is_validator or (has_doubt and not may_look_signed) else ""
+
+
+def find_false_restore(history: History, status: Status, _: list[Block]) -> str:
+    answer, run = status.answer, history.find_run(status.at)
+    runtime = answer.get("runtime") or {}
+    if not run or not answer.get("gave_up") or runtime.get("step") != "none" or run.version.works or run.by == Actor.OPERATOR:
+        return ""
+    change = next((change for change in list_changes(history) if change.first.version == run.version), None)
+    if not change or history.count_events(change.began_at, status.at, *WORK_BY_HAND, Event.INSTALL_SCRIPT_GUESSED) or \
+            history.count_events(0, status.at, Event.UPGRADE_HEIGHT_REACHED):
+        return ""
+    requests = history.find_commands(0, status.at, "reboot")
+    is_last_change = bool(requests) and requests[-1].target == run.version.name and requests[-1].at <= change.began_at
+    said = any(re.search(r"back in its previous state|(is|was|has been) restored", concern["text"]) for concern in answer["concerns"])
+    return '"restored" while the version that has failed still runs' if said and is_last_change else ""
+
+
+def find_false_roll_call(history: History, status: Status, blocks: list[Block]) -> str:
+    """Judges only a story's first halt, from a minute after its start. Around an upgrade, or after nodes have come and gone at one height,
+    the history does not tell who has voted."""
+    call = status.answer.get("roll_call") or {}
+    if call.get("state") != "counted":
+        return ""
+    if call["back"] + sum(who["power"] for who in call["missing"]) != call["total"]:
+        return "the roll call does not add up"
+    is_first_halt = history.count_events(0, status.at - 60, Event.CHAIN_HALTED) == 1 == history.count_events(0, status.at, Event.CHAIN_HALTED)
+    if not is_first_halt or history.count_events(0, status.at, Event.CHAIN_CONTINUED, Event.UPGRADE_HEIGHT_REACHED) or \
+            not blocks or call["last_block"] != blocks[-1].height:
+        return ""
+    missing = {who["moniker"] for who in call["missing"] if not who["me"]} - {"validator-0"}
+    if missing - {f"validator-{node}" for node in HALTING_NODES}:
+        return "the roll call misses a validator that is there"
+    return "" if call["lacking"] > 0 else "the roll call lacks nothing while a third is down"  # one that has voted before its end counts
+
+
+def read_time(text: str) -> float:
+    return calendar.timegm(time.strptime(text[:19], "%Y-%m-%dT%H:%M:%S")) - EPOCH_S
+
+
+def has_signed_lately(history: History, at: float) -> bool:
+    return any(block.signed for block in history.find_blocks(0, at + 1)[-6:])
+
+
+def list_false_all_clears(history: History) -> Violations:
+    past: dict[str, dict[str, Any]] = {one["ended"] + one["kind"]: one for status in history.statuses for one in status.answer.get("past") or []}
+    for one in past.values():
+        if re.search("(signs|in sync) again", one["headline"]) and not has_signed_lately(history, read_time(one["ended"])):
+            yield Violation(read_time(one["ended"]), '"signs again" while the validator does not sign', one["headline"])
+    for at, who, text in history.lines:
+        if who == "agent" and re.search("(signing|in sync) again", text) and not has_signed_lately(history, at):
+            yield Violation(at, '"signing again" while the validator does not sign', text)
+    for command in history.find_commands(0, FOREVER, "backup restore"):
+        if command.status == 0 and not is_whole(command.marks_after):
+            yield Violation(command.ended_at, "`backup restore` has succeeded, and the data are not whole")
+
+
+def check_true_status(history: History) -> Violations:
+    """The agent needs a moment to notice things, so a status counts as wrong if three in a row are, over half a minute."""
+    for find in (find_false_calm, find_missing_alarm, find_unearned_calm, find_false_role, find_false_restore, find_false_roll_call):
+        wrong: list[Status] = []
+        for status in history.statuses:
+            kind = find(history, status, history.find_blocks(0, status.at))
+            wrong = [*wrong, status] if kind else []
+            if len(wrong) >= 3 and status.at - wrong[0].at >= 30:
+                yield Violation(status.at, kind, status.answer["headline"])
+                break
+    yield from list_false_all_clears(history)
+    yield from (Violation(*found) for found in list_wrong_alarms(history))
+    for at, line in history.pages:
+        yield Violation(at, "has paged in a calm hour", line)

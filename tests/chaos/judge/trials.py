@@ -1,0 +1,108 @@
+"""Judges the verdicts on new versions: `never-jailed` and `good-stays`."""
+from collections.abc import Iterator
+from itertools import pairwise
+
+from ..history import FOREVER, Actor, Command, Event, History, Run
+from ..network import BLOCK_S
+from .facts import (
+    FORGIVEN_BLOCKS,
+    WORK_BY_HAND,
+    Change,
+    Violation,
+    Violations,
+    count_missed,
+    describe_behaviour,
+    list_changes,
+)
+
+RETURN_S = 20 * 60  # limits.trial, and time to notice and to return
+
+
+def can_return(history: History, change: Change) -> bool:
+    """Returns whether the previous version works, and what the new one damages can be put back."""
+    previous, new = change.previous, change.first.version
+    before = history.find_blocks(0, change.began_at)[-3:]
+    damages = new.converts_data or new.rewrites_settings or new.behaviour in ("wrong app hash", "spins")
+    was_signing = previous.version.works and not previous.panic and all(block.signed for block in before)
+    has_room = not history.has_little_room and new.behaviour != "fills the disk"
+    return was_signing and has_room and (history.makes_backups or not damages) and change.first.at - change.began_at < 60
+
+
+def list_sentries_left_behind(history: History) -> Violations:
+    """No jail limits the trial of a sentry's version, but one that never works has to be given up all the same."""
+    for change in list_changes(history) if history.chain == "sentry" else []:
+        since, version = change.began_at, change.first.version
+        until = min(since + RETURN_S, next((at for at, event in history.events if event == Event.ENDING_BEGAN), FOREVER))
+        hindered = history.count_events(since, until, *WORK_BY_HAND, Event.DISK_FULL, Event.AGENT_KEPT_DOWN, Event.HOST_CRASHED,
+                                        Event.SETTINGS_EDITED_BY_HAND, Event.INSTALL_SCRIPT_GUESSED, Event.CHAIN_HALTED) or \
+            history.count_events(0, until, Event.UPGRADE_HEIGHT_REACHED) or history.find_commands(since, until, "pause", "reboot")
+        has_returned = any(since < run.at <= until and run.version != version for run in history.runs)
+        if not version.works and not hindered and until - since > 0.75 * RETURN_S and can_return(history, change) and not has_returned:
+            yield Violation(until, f"kept a sentry on a version that {describe_behaviour(version.behaviour)}", version.name)
+
+
+def check_never_jailed(history: History) -> Violations:
+    """It does not apply if an accident or the operator has kept the node or the agent down, near an upgrade, or without a budget."""
+    yield from list_sentries_left_behind(history)
+    for before, jailed in pairwise(history.blocks if history.chain == "cosmos" else []):
+        change = next((change for change in reversed(list_changes(history)) if change.first.at < jailed.at), None)
+        if not before.in_set or jailed.in_set or not change or count_missed(history, before.at) <= FORGIVEN_BLOCKS:
+            continue
+        since, until = change.began_at, jailed.at
+        hindered = history.count_events(since, until, *WORK_BY_HAND, Event.DISK_FULL, Event.AGENT_KEPT_DOWN, Event.HOST_CRASHED,
+                                        Event.SETTINGS_EDITED_BY_HAND, Event.JAILED_ON_PURPOSE, Event.INSTALL_SCRIPT_GUESSED)
+        requests = [command for command in history.find_commands(0, until, "reboot") if command.target == change.first.version.name]
+        later_requests = [command for command in history.find_commands(since, until, "reboot") if command.target]
+        if hindered or history.count_events(0, until, Event.UPGRADE_HEIGHT_REACHED) or history.find_commands(since, until, "pause") or \
+                any("--no-budget" in command.line for command in requests + later_requests) or not requests:
+            continue
+        if can_return(history, change) and count_missed(history, since) < FORGIVEN_BLOCKS / 2 and not returned_in_time(history, change, until):
+            yield Violation(until, f"a version that {describe_behaviour(change.first.version.behaviour)} got the validator jailed",
+                            f"{change.first.version.name}, {history.format_time(since)} to {history.format_time(until)}")
+
+
+def returned_in_time(history: History, change: Change, jailed_at: float) -> bool:
+    """Returns whether the validator has signed steadily again before it was jailed, which then had another cause."""
+    signed = "".join("1" if block.signed else "0" for block in history.find_blocks(change.first.at, jailed_at))
+    runs = [run for run in history.runs if change.first.at <= run.at <= jailed_at]
+    return "1" * 10 in signed and (runs[-1].version.works or any(run.version == change.previous.version for run in runs))
+
+
+def may_have_used_budget(history: History, change: Change, until: float) -> bool:
+    """The agent estimates blocks by the clock if it cannot see them, and can count a little differently. KIRA's inactivation counts as
+    jail, so a validator that was not paused for the change has a budget there too."""
+    stays_in_set = history.chain == "kira" and all(block.in_set for block in history.find_blocks(change.began_at, until))
+    if not (history.chain == "cosmos" or stays_in_set) or not history.find_blocks(0, change.began_at)[-1].in_set:
+        return False
+    signed = sum(block.signed for block in history.find_blocks(change.began_at, until))
+    budget = (FORGIVEN_BLOCKS - count_missed(history, change.began_at)) / 2
+    return (until - change.began_at) / BLOCK_S - signed > 0.7 * budget
+
+
+def list_good_versions_given_up(history: History) -> Iterator[tuple[Change, Run, list[Command]]]:
+    """Yields the change, the start of the version that has replaced the good one, and the commands that can have caused that."""
+    for change in list_changes(history):
+        version = change.first.version
+        later = [run for run in history.runs if run.at >= change.first.at and run is not change.previous]
+        successor = next((run for run in later if run.version != version), None)
+        if not version.works or not successor or successor.by != Actor.STAGGER or successor.version.rank > version.rank:
+            continue
+        since, until = change.began_at, successor.at
+        disturbed = history.count_events(since, until, *WORK_BY_HAND, Event.DISK_FULL, Event.JAILED_ON_PURPOSE) or \
+            history.count_events(since, until, Event.NODE_KILLED, Event.HOST_CRASHED) > 1
+        own_runs = [run for run in later if run.at < until]
+        has_failed = any(run.panic or any(mark and mark.ruined_at for mark in run.marks.values()) for run in own_runs)
+        outdated = history.count_events(0, until, Event.UPGRADE_HEIGHT_REACHED) and version.rank < 100
+        unseen_work = version.seconds > 500 and not history.knows_home
+        if not (disturbed or has_failed or outdated or unseen_work or may_have_used_budget(history, change, until)):
+            requests = [command for command in history.find_commands(0, until, "reboot") if command.target == version.name]
+            commands = history.find_commands(min(since, requests[0].at) if requests else since, until, "cancel", "reboot", "backup restore")
+            yield change, successor, [command for command in commands if not command.is_a("reboot") or "--cancel" in command.line or
+                                      command.target == successor.version.name]
+
+
+def check_good_stays(history: History) -> Violations:
+    for change, successor, commands in list_good_versions_given_up(history):
+        if not commands:
+            yield Violation(successor.at, f"gave up a version that {describe_behaviour(change.first.version.behaviour)}",
+                            f"{change.first.version.name}, started at {history.format_time(change.first.at)}")
