@@ -173,6 +173,7 @@ add_library(stagger_sim STATIC
     devnet/node/http.c
     devnet/node/ledger.c
     devnet/node/node.c
+    devnet/node/peers.c
     devnet/node/pool.c
     devnet/node/rpc.c
     devnet/node/rpc_args.c

@@ -9,6 +9,8 @@
 #include <unistd.h>
 
 #include "sim/devnet/internal.h"
+#include "sim/devnet/node/fault.h"
+#include "sim/devnet/node/peers.h"
 
 #define WORDS_MAX 3
 
@@ -82,12 +84,15 @@ static bool has_newly_bonded_validator(const json_t *genesis)
 }
 
 /* Returns whether the binary accepts the version that the genesis specifies. sekaid refuses any but
- * its own; dcld does not check. */
+ * its own, which a broken build of that version shares; dcld does not check. */
 static bool accepts_genesis_version(const struct invocation *call, const json_t *genesis)
 {
     const json_t *upgrade = json_object_get(json_object_get(genesis, "app_state"), "upgrade");
     const char *version = json_string_value(json_object_get(upgrade, "version"));
-    return is_dcl(call) || (version && strcmp(version, call->version) == 0);
+    if (is_dcl(call) || !version || strncmp(version, call->version, strlen(version)) != 0)
+        return is_dcl(call);
+    const char *rest = call->version + strlen(version);
+    return *rest == '\0' || (*rest == '-' && node_fault_of(rest).kind != FAULT_NONE);
 }
 
 /* Returns the message with which the real binary would refuse to start a chain from this genesis,
@@ -182,7 +187,9 @@ static int run_start_command(struct invocation *call)
                          &node.key, &fault))
         return devnet_fail(&fault);
     node.number = find_node_by_key(&call->dir, &node.key);
-    if (node.number != VALIDATOR_NONE && !devnet_lock_take(&call->dir, node.number, &held, &fault))
+    /* Who lists a node's peers knows which nodes run, and can run two with one key. */
+    if (node.number != VALIDATOR_NONE && !node_peers_read(&call->dir, call->home).is_given &&
+        !devnet_lock_take(&call->dir, node.number, &held, &fault))
         return devnet_fail(&fault);
     if (call->skip > 0 && (!devnet_home_chain(&call->dir, call->home, &data, &fault) ||
                            !devnet_chain_skip(&call->dir, &data, call->skip, &fault) ||

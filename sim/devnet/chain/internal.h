@@ -96,7 +96,8 @@ struct chain {
     struct stored_block block;         /* proposed, in STAGE_VOTES; owns nothing */
     struct chain_votes votes;
     struct devnet_round published;
-    int64_t lines_second; /* for chain_say_some() */
+    uint8_t noted_set[HASH_SIZE]; /* the hash of the set that was last written to chain/sets */
+    int64_t lines_second;         /* for chain_say_some() */
     uint32_t lines;
 };
 

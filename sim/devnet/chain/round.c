@@ -1,4 +1,5 @@
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "proto/base/encoding.h"
@@ -138,16 +139,40 @@ void chain_vote(struct chain *c, uint32_t validator, const struct devnet_vote *v
 
 /* --- a block --- */
 
+/* Appends the block's validators to chain/sets, for judges, if they are not those of the previous block. */
+static void note_set(struct chain *c, const struct stored_block *block, const struct chain_set *set)
+{
+    char path[DEVNET_PATH_MAX], text[HEX_TEXT(HASH_SIZE)];
+    if (memcmp(c->noted_set, block->header.validators_hash.bytes, HASH_SIZE) == 0)
+        return;
+    FILE *file = fopen(devnet_dir_file(c->dir, "chain/sets", path), "ae");
+    if (!file)
+        return;
+    memcpy(c->noted_set, block->header.validators_hash.bytes, HASH_SIZE);
+    hex_encode(c->dir->chain, HASH_SIZE, text);
+    (void)fprintf(file, "%s %" PRId64, text, block->header.height);
+    for (uint32_t i = 0; i < set->count; i++) {
+        hex_encode_upper(set->members[i].address, ADDRESS_SIZE, text);
+        (void)fprintf(file, " %s", text);
+    }
+    (void)fputc('\n', file);
+    (void)fclose(file);
+}
+
 static void tell_block(struct chain *c, const struct stored_block *block)
 {
-    char hash[HEX_TEXT(HASH_SIZE)];
+    char hash[HEX_TEXT(HASH_SIZE)], name[HEX_TEXT(HASH_SIZE)];
+    const struct chain_set *set = c->state.stopped ? &c->state.set : &c->state.last_set;
+    bool is_original = c == c->process->own;
     struct devnet_frame frame = {.kind = FRAME_COMMITTED,
                                  .committed = {store_head(c->state.store)}};
     hex_encode_upper(block->id.hash.bytes, HASH_SIZE, hash);
+    hex_encode(c->dir->chain, HASH_SIZE, name);
+    note_set(c, block, set);
     chain_say("block %" PRId64 " %.12s round %" PRId32 " transactions %" PRIu32 " power %" PRId64
-              " of %" PRId64,
+              " of %" PRId64 "%s%s",
               block->header.height, hash, c->votes.commit.round, block->tx_count, c->votes.power,
-              c->state.stopped ? c->state.set.power : c->state.last_set.power);
+              set->power, is_original ? "" : " on ", is_original ? "" : name);
     if (app_upgraded(c->state.app))
         chain_say("%s", app_upgraded(c->state.app));
     for (uint32_t i = 0; i < c->peers.count; i++)

@@ -35,7 +35,8 @@ int64_t devnet_height_read(const struct devnet_dir *dir, uint32_t node, pid_t pr
         return 0;
     ssize_t size = pread(file, line, LINE_SIZE, (off_t)node * LINE_SIZE);
     (void)close(file);
-    if (size != LINE_SIZE || strtol(line, &rest, 10) != (long)process)
+    if (size != LINE_SIZE)
         return 0;
-    return strtoll(rest, NULL, 10);
+    long writer = strtol(line, &rest, 10);
+    return process == HEIGHTS_ANY_PROCESS || writer == (long)process ? strtoll(rest, NULL, 10) : 0;
 }

@@ -11,6 +11,8 @@
 /* Writes the line of the node that this process runs. If that fails, the others see an older height. */
 void devnet_height_publish(const struct devnet_dir *dir, uint32_t node, int64_t height);
 
+#define HEIGHTS_ANY_PROCESS ((pid_t)-1)
+
 /* Returns the height that this process has published for the node, or 0 if it has published none. */
 int64_t devnet_height_read(const struct devnet_dir *dir, uint32_t node, pid_t process);
 

@@ -159,7 +159,8 @@ static void say_stuck(struct node *node)
 static bool send_frame(void *context, const struct devnet_frame *frame)
 {
     struct node *node = context;
-    return devnet_wire_send(node->socket, NULL, frame);
+    bool arrives = frame->kind == FRAME_HELLO || !node_peers_is_cut_off(&node->rpc.peers);
+    return arrives && devnet_wire_send(node->socket, NULL, frame);
 }
 
 /* The last block that this program, or these data, can have; INT64_MAX: there is no such end. */
@@ -176,7 +177,7 @@ static int64_t last_block(const struct node *node)
 static bool takes_part(const struct node *node)
 {
     return node->ledger->applied && node->fault.kind != FAULT_NO_BLOCKS &&
-           node->ledger->head < last_block(node);
+           node->ledger->head < last_block(node) && !node_peers_is_cut_off(&node->rpc.peers);
 }
 
 static bool skips_block(const struct node *node, int64_t height)
@@ -293,7 +294,9 @@ static int follow(struct node *node)
     struct fault fault;
     const struct node_halt *halt = &node->rpc.halt;
     bool exits = halt->kind == HALT_EXITS_AFTER && halt->last_block < last_block(node);
-    int64_t left = (exits ? halt->last_block : last_block(node)) - node->ledger->head;
+    int64_t wanted = exits ? halt->last_block : last_block(node);
+    int64_t offered = node->rpc.peers.last_block;
+    int64_t left = (wanted < offered ? wanted : offered) - node->ledger->head;
     uint32_t slice = left > SLICE_BLOCKS ? SLICE_BLOCKS : left > 0 ? (uint32_t)left : 0;
     if (node->fault.kind == FAULT_OTHER_HASH && !node->replaying && slice > 1)
         slice = 1; /* it may be the last */
@@ -304,7 +307,7 @@ static int follow(struct node *node)
     if (exits && node->ledger->applied && node->ledger->head >= halt->last_block)
         return exit_at_halt_height(node);
     bool stuck = node->ledger->head >= last_block(node);
-    if (devnet_ledger_behind(node->ledger) && !stuck) {
+    if (devnet_ledger_behind(node->ledger) && !stuck && node->ledger->head < offered) {
         if (!node->slicing)
             (void)zloop_timer(node->loop, 1, 1, on_slice, node);
         node->slicing = true;
@@ -338,12 +341,21 @@ static int on_slice(zloop_t *loop, int timer, void *context)
 
 /* --- from the chain process --- */
 
+/* Reads whom the node can reach, and tells the chain process at once if it can no longer count on its vote, or can again. */
+static void update_peers(struct node *node)
+{
+    bool was_cut_off = node_peers_is_cut_off(&node->rpc.peers);
+    node->rpc.peers = node_peers_read(node->dir, node->start->home);
+    if (was_cut_off != node_peers_is_cut_off(&node->rpc.peers))
+        send_hello(node);
+}
+
 static void look_around(struct node *node)
 {
     int64_t head = node->ledger->head, age_ms = zclock_mono() - node->start_ms;
     bool waited = node->new_block || head == 0 || age_ms >= SETTLE_MS;
     if (!node->rpc.catching_up || node->replaying || !node->up || head < node->chain_height ||
-        age_ms < CATCH_UP_MS || !waited)
+        age_ms < CATCH_UP_MS || !waited || node_peers_is_cut_off(&node->rpc.peers))
         return;
     node->rpc.catching_up = false;
     say(node, "is level at block %" PRId64 " and votes from now on", head);
@@ -439,6 +451,8 @@ static int on_propose(struct node *node, const struct devnet_propose *propose)
 static int on_frame(struct node *node, const struct devnet_frame *frame)
 {
     heard(node);
+    if (node->rpc.peers.is_given)
+        update_peers(node);
     if (frame->kind == FRAME_PROPOSE)
         return on_propose(node, &frame->propose);
     if (frame->kind == FRAME_TX_ANSWER)
@@ -554,6 +568,7 @@ static bool begin(struct node *node, struct fault *fault)
                             &start->key, fault) ||
         !open_data(node, fault) || !open_ledger(node, fault))
         return false;
+    node->rpc.peers = node_peers_read(node->dir, start->home);
     node->rpc.halt = node_halt_read(start, node->signer.height);
     node->ledger->refuses_after = node->rpc.halt.last_block;
     node->socket = devnet_wire_open(node->dir->socket, false, fault);

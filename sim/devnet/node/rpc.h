@@ -19,6 +19,7 @@
 #include "sim/devnet/node/halt.h"
 #include "sim/devnet/node/http.h"
 #include "sim/devnet/node/ledger.h"
+#include "sim/devnet/node/peers.h"
 #include "sim/devnet/node/pool.h"
 
 struct devnet_rpc { /* what the node tells its RPC; the node keeps it up to date */
@@ -29,6 +30,7 @@ struct devnet_rpc { /* what the node tells its RPC; the node keeps it up to date
     struct devnet_ledger *ledger;
     struct devnet_pool *pool;
     struct node_halt halt;
+    struct node_peers peers;
     bool catching_up;
     bool other_hash;          /* its application has come to a state that no other node has */
     int64_t round_ms;         /* Unix: when the height at work began */

@@ -147,7 +147,7 @@ json_t *rpc_consensus_state(struct rpc_call *call)
         return rpc_fail(call, "the set of height %" PRId64 " is not known", height);
     if (height == rpc->ledger->head)
         see_last_commit(rpc, &seen);
-    else if (!rpc->catching_up)
+    else if (!rpc->catching_up && !node_peers_is_cut_off(&rpc->peers))
         see_published_votes(rpc, &seen);
     json_t *state = json_pack(
         "{s:{s:o,s:o,s:o,s:s,s:s,s:o,s:o}}", "round_state", "height/round/step",

@@ -65,7 +65,13 @@ json_t *rpc_status(struct rpc_call *call)
         rpc_json_public_key(rpc->key.public_key), "voting_power", rpc_json_number(self.power));
 }
 
-/* --- /net_info: the other nodes that run; nothing flows between them --- */
+/* --- /net_info: the node's peers; nothing flows between them --- */
+
+static bool is_peer(const struct devnet_rpc *rpc, uint32_t node)
+{
+    return rpc->peers.is_given ? rpc->peers.is_peer[node]
+                               : node != rpc->node && devnet_lock_is_held(rpc->dir, node);
+}
 
 static json_t *json_peer(const struct devnet_rpc *rpc, uint32_t node)
 {
@@ -79,7 +85,7 @@ json_t *rpc_net_info(struct rpc_call *call)
     const struct devnet_rpc *rpc = call->rpc;
     json_t *peers = json_array();
     for (uint32_t node = 0; node < devnet_count_nodes(rpc->dir) && peers; node++)
-        if (node != rpc->node && devnet_lock_is_held(rpc->dir, node))
+        if (is_peer(rpc, node))
             json_array_append_new(peers, json_peer(rpc, node));
     return json_pack("{s:b,s:[s],s:o,s:o}", "listening", 1, "listeners", "Listener(@)", "n_peers",
                      rpc_json_number((int64_t)json_array_size(peers)), "peers", peers);
@@ -242,8 +248,10 @@ json_t *rpc_dump_consensus_state(struct rpc_call *call)
     int64_t height = (int64_t)model_height(app_model(rpc->ledger->app)).n + 1;
     json_t *peers = json_array();
     for (uint32_t node = 0; node < devnet_count_nodes(rpc->dir) && peers; node++) {
-        bool is_peer = node != rpc->node && devnet_lock_is_held(rpc->dir, node);
-        pid_t process = is_peer ? devnet_lock_last(rpc->dir, node) : 0;
+        if (!is_peer(rpc, node))
+            continue;
+        pid_t process =
+            rpc->peers.is_given ? HEIGHTS_ANY_PROCESS : devnet_lock_last(rpc->dir, node);
         if (process != 0)
             json_array_append_new(peers, json_peer_state(rpc->dir, node, process));
     }
