@@ -8,6 +8,7 @@ FORCED_STOP_S = 3  # between `reboot --now` and the signal to the node
 HALTING_NODES = (4, 5, 6)  # the other validators that are killed to halt the chain
 SigningState = tuple[int, int, int]  # height, round, step
 MISSING_STATE: SigningState = (-1, 0, 0)
+FIRST_CHAIN = "0" * 64  # as the devnet names its chains
 
 
 class Actor(str, Enum):
@@ -65,6 +66,8 @@ class Mark:
     format: int = 0  # the rank of the version that has converted it
     migrated_s: float = 0
     ruined_at: int = 0  # the height from which the state is wrong
+    chain: str = FIRST_CHAIN
+    upgraded_at: int = 0  # the height of the latest upgrade that was executed on this chain
 
 
 Marks = dict[str, Mark | None]  # by place; None: it is missing or incomplete
@@ -90,6 +93,8 @@ class Run:
     ended_at: float = FOREVER
     panic: str = ""  # why it has exited by itself
     last_block: int = 0  # that it has executed
+    chain: str = FIRST_CHAIN  # on which it has come to run
+    chain_id: str = ""  # of the genesis that it has found; only in a story with several hosts
 
 
 @dataclass(frozen=True)

@@ -38,6 +38,7 @@ class Chain:
     options: tuple[str, ...]
     is_idle: bool = False
     has_sentry: bool = False  # on the host, instead of a validator
+    validators: int = VALIDATORS
 
 
 CHAINS = {
@@ -59,20 +60,18 @@ def format_url(node: int) -> str:
 async def age_template(chain: Chain) -> None:
     """Creates a devnet, runs it until turns are possible, and exports it with the time at which it was stopped."""
     processes = Processes()
-    await processes.run([DEVNET, "devnet", "--dir", FOLDER, "--detach", "--chain", chain.kind, "--validators", str(VALIDATORS), "--seed", "1",
+    await processes.run([DEVNET, "devnet", "--dir", FOLDER, "--detach", "--chain", chain.kind, "--validators", str(chain.validators), "--seed", "1",
                          "--base-port", str(BASE_PORT), "--block-time", "1s", "--timeout-propose", "150ms", *chain.options])
     while f"block {chain.first_turn_height} " not in (FOLDER / "chain/log").read_text():
         await asyncio.sleep(5 * BLOCK_S)
     await processes.run([DEVNET, "devnet", "stop", "--dir", FOLDER])
-    shutil.copytree(FOLDER, EXPORT / "net", symlinks=True, ignore=shutil.ignore_patterns("log", "lock", "signed", "heights"))
+    shutil.copytree(FOLDER, EXPORT / "net", symlinks=True, ignore=shutil.ignore_patterns("log", "lock", "signed", "sets", "heights"))
     (EXPORT / "time").write_text(str(int(now()) + 1))
 
 
 class Network:
-    def __init__(self, chain: Chain, processes: Processes, recorder: Recorder, user: NodeUser) -> None:
-        self.chain, self.processes, self.recorder, self.user = chain, processes, recorder, user
-        shutil.copytree(TEMPLATE / "net", FOLDER, symlinks=True)
-        self.own_number = VALIDATORS if chain.has_sentry else 0
+    def __init__(self, chain: Chain, processes: Processes, recorder: Recorder, user: NodeUser, own_number: int) -> None:
+        self.chain, self.processes, self.recorder, self.user, self.own_number = chain, processes, recorder, user, own_number
         self.own_home = FOLDER / f"node/{self.own_number}"
         self.own_height = 0  # the latest block that the running node has executed
         self.address = json.loads((self.own_home / "config/priv_validator_key.json").read_text())["address"]
@@ -88,8 +87,6 @@ class Network:
         self.votes = (FOLDER / "chain/signed").open("a+")
         self.signed_heights: set[int] = set()
         self.node_log = os.open("/var/log/other-nodes.log", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
-        user.give_tree(FOLDER)
-        processes.spawn(user.launch([DEVNET, "devnet", "chain", "run", "--dir", FOLDER]), Output(self.read_chain_line).writer)
 
     @property
     def is_upgraded(self) -> bool:
@@ -107,6 +104,9 @@ class Network:
         except OSError:
             return False
         return words[0] == DEVNET and words[1:5] != ["devnet", "node", "run", str(self.own_number)]
+
+    def list_other_rpcs(self) -> list[str]:
+        return [format_url(1), format_url(2)]
 
     def start_nodes(self) -> None:
         """Starts the other nodes that are down, unless they keep the chain halted."""
@@ -190,3 +190,12 @@ class Network:
     async def set_jailed(self, jailed: bool) -> None:
         _, text = await self.processes.try_run([DEVNET, "devnet", "node", "jail" if jailed else "unjail", "0", "--dir", FOLDER])
         self.recorder.log("chain", text)
+
+
+def start_network(chain: Chain, processes: Processes, recorder: Recorder, user: NodeUser) -> Network:
+    """Starts the process that makes blocks, for a story with one host."""
+    shutil.copytree(TEMPLATE / "net", FOLDER, symlinks=True)
+    network = Network(chain, processes, recorder, user, VALIDATORS if chain.has_sentry else 0)
+    user.give_tree(FOLDER)
+    processes.spawn(user.launch([DEVNET, "devnet", "chain", "run", "--dir", FOLDER]), Output(network.read_chain_line).writer)
+    return network

@@ -18,7 +18,7 @@ from ..machine.processes import Output, Process, Processes, list_processes, send
 from ..machine.puppets import Puppet, Puppets, write_puppet
 from ..machine.sandbox import bind
 from ..members import Member, start_members
-from ..network import CHAINS, UPGRADE_NAME, Network, format_url
+from ..network import CHAINS, UPGRADE_NAME, Network, start_network
 from ..recorder import Recorder
 from .agent import CONFIG, STAGGER, Agent
 from .behaviours import BEHAVIOURS
@@ -64,12 +64,12 @@ class Host:
         self.drawn, self.clock, self.processes, self.recorder, self.history = drawn, clock, processes, recorder, recorder.history
         self.puppets = Puppets()
         self.user = NodeUser(is_root=drawn["node_user"] == "root")
-        self.network = Network(CHAINS[drawn["chain"]], processes, recorder, self.user)
+        self.network = self.create_network()
         self.history.sdk = drawn.get("sdk", "")
         self.network.sdk = f"-sdk-{self.history.sdk}" if self.history.sdk else ""
         self.disks = Disks(Layout(drawn["data"], drawn["database"], drawn["wasm"], drawn["state_file"], drawn["agent_dir"]), self.user)
-        self.nodes = Nodes(self.disks, self.network, clock, processes, recorder)
-        self.driver = DRIVERS[drawn["driver"]](self.nodes, self.puppets, recorder)
+        self.nodes = self.create_nodes()
+        self.driver = self.create_driver()
         self.agent = Agent(processes, recorder, in_terminal=drawn["output"] == "terminal")
         self.is_up = True
         self.hands = asyncio.Lock()  # the operator does one piece of manual work at a time
@@ -78,6 +78,15 @@ class Host:
         self.members: list[Member] = []
 
     # --- before the story ---
+
+    def create_network(self) -> Network:
+        return start_network(CHAINS[self.drawn["chain"]], self.processes, self.recorder, self.user)
+
+    def create_nodes(self) -> Nodes:
+        return Nodes(self.disks, self.network, self.clock, self.processes, self.recorder)
+
+    def create_driver(self) -> Driver:
+        return DRIVERS[self.drawn["driver"]](self.nodes, self.puppets, self.recorder)
 
     async def install(self) -> None:
         BOOT_ID.write_text(f"{uuid.uuid4()}\n")
@@ -137,7 +146,7 @@ class Host:
         self.disks.write_data(Mark(0, "", self.network.height, FIRST_TABLES))
         shutil.copy(source / USUAL_STATE_FILE, self.disks.state_file)
 
-    async def configure_agent(self) -> None:
+    async def list_setup_options(self) -> list[str]:
         """The key is a plain file, since opening an encrypted one would take most of a story's time."""
         options = list(self.driver.setup_options)
         if self.network.chain.kind != "cosmos" and not self.network.chain.has_sentry:
@@ -145,7 +154,7 @@ class Host:
         if self.user.id:
             options += ["--user", "root"]
         if self.drawn["others"] == "yes":
-            options += ["--others", f"{format_url(1)},{format_url(2)}"]
+            options += ["--others", ",".join(self.network.list_other_rpcs())]
         if self.drawn["backups"] == "other disk":
             options += ["--process-backup-dir", str(BACKUP_DISK)]
         if self.drawn["backups"] == "off":
@@ -153,7 +162,10 @@ class Host:
         if self.drawn["group"] != "none":
             self.members, group_options = await start_members(self.drawn["group"], self.network, self.recorder)
             options += group_options
-        status, text = await self.processes.try_run([STAGGER, "setup", "--yes", *options])
+        return options
+
+    async def configure_agent(self) -> None:
+        status, text = await self.processes.try_run([STAGGER, "setup", "--yes", *await self.list_setup_options()])
         for line in text.splitlines():
             self.recorder.log("setup", line)
         if not CONFIG.exists() or not re.search(rf"(?m)^driver *= *{self.drawn['driver']}\b", CONFIG.read_text()):

@@ -72,7 +72,7 @@ class Nodes:
             answers = {"help": "Run the full node", "version": version.software}
             puppet.say(answers.get(command, f'Error: unknown command "{command}"'))
             return int(command not in answers)
-        node = Node(self, puppet, self.record_start(puppet, version))
+        node = self.create_node(puppet, self.record_start(puppet, version))
         self.all.append(node)
         pulse(self.started)
         life = self.processes.start_task(node.live(behave))
@@ -81,6 +81,9 @@ class Nodes:
         node.run.ended_at = now()
         self.recorder.log("node", f"{version.name} is gone")
         return None
+
+    def create_node(self, puppet: Puppet, run: Run) -> "Node":
+        return Node(self, puppet, run)
 
     def record_start(self, puppet: Puppet, version: Version) -> Run:
         folder = puppet.binary.parent.parent
@@ -111,6 +114,7 @@ class Node:
         self.settings = APP_SETTINGS.read_text() if APP_SETTINGS.exists() else ""  # as they were at its start
         self.mark = Mark(0, "", 0, 0)
         self.ignores_sigterm = False
+        self.shutdown_s: float = SHUTDOWN_S
         self.is_serving = False
         self.busy_since = 0.0
 
@@ -133,7 +137,7 @@ class Node:
             self.run.asked_to_stop_at = min(self.run.asked_to_stop_at, now())
             pulse(self.nodes.stopping)
             if not self.ignores_sigterm:
-                asyncio.get_running_loop().call_later(SHUTDOWN_S, self.puppet.tell, "exit 0")
+                asyncio.get_running_loop().call_later(self.shutdown_s, self.puppet.tell, "exit 0")
         elif line == f"!ended {HALTED_STATUS}":
             self.puppet.tell(f"exit {HALTED_STATUS}")
             pulse(self.nodes.stopping)

@@ -5,6 +5,7 @@
  *     lock PATH       opens the file and locks it as goleveldb does; answers "!locked", or "!failed REASON"
  *     hold PATH       opens a file or folder; answers "!held DESCRIPTOR", or "!failed REASON"
  *     run WORDS       starts a child that dies with it and prints to the harness; tabs separate the words
+ *     become WORDS    replaces itself with that program
  *     exit STATUS     exits
  *
  * It reports "!term" for SIGTERM and SIGINT, and "!ended STATUS" when the child has exited. */
@@ -48,11 +49,25 @@ static void hold_file(const char *path)
         (void)dprintf(harness, "!held %d\n", file);
 }
 
-static void start_child(char *line)
+static void run_program(char *line)
 {
     char *words[WORDS_MAX + 1] = {line};
     for (int i = 0; i < WORDS_MAX && line; i++)
         words[i] = strsep(&line, "\t");
+    (void)execv(words[0], words);
+    _exit(127);
+}
+
+static void become_program(char *line)
+{
+    sigset_t none;
+    (void)sigemptyset(&none);
+    (void)sigprocmask(SIG_SETMASK, &none, NULL);
+    run_program(line);
+}
+
+static void start_child(char *line)
+{
     pid_t parent = getpid();
     if (fork() != 0)
         return;
@@ -61,8 +76,7 @@ static void start_child(char *line)
     (void)dup2(harness, STDOUT_FILENO);
     (void)dup2(harness, STDERR_FILENO);
     closefrom(STDERR_FILENO + 1);
-    (void)execv(words[0], words);
-    _exit(127);
+    run_program(line);
 }
 
 static void obey(char *line)
@@ -78,6 +92,8 @@ static void obey(char *line)
         hold_file(line);
     else if (strcmp(order, "run") == 0)
         start_child(line);
+    else if (strcmp(order, "become") == 0)
+        become_program(line);
     else
         _exit(atoi(line));
 }
