@@ -23,7 +23,6 @@ from .story import Story
 from .tally import count_reached
 
 SOURCE = Path(__file__).resolve().parents[2]
-RELEASED_COMMIT = "71fa521"
 PATIENCE_S = 10  # in real time, for a process that computes; then the story's clock moves on without it
 MORE_PATIENCE_S = 120
 STORY_LIMIT_S = 900
@@ -35,6 +34,7 @@ class Result:
     history: History = field(default_factory=History)
     violations: dict[tuple[str, str], Violation] = field(default_factory=dict)
     reached: Counter[str] = field(default_factory=Counter)
+    pairs: set[str] = field(default_factory=set)  # of what was in progress and what happened meanwhile
     error: str = ""  # of the harness
     lag_s: float = 0
     processor_s: float = 0
@@ -48,13 +48,13 @@ def play_and_judge(story: Story, patience_s: float, keeps_files: bool) -> Result
     return result
 
 
-def build_released(build: Path) -> Path:
-    """Returns the released program, which is built from the repository's history once."""
-    folder = build / "chaos" / RELEASED_COMMIT
+def build_released(build: Path, commit: str) -> Path:
+    """Returns the program of a commit, which is built from the repository's history once."""
+    folder = build / "chaos" / commit
     if not (folder / "build/stagger").exists():
-        print(f"building {RELEASED_COMMIT} in {folder}", flush=True)
+        print(f"building {commit} in {folder}", flush=True)
         (folder / "source").mkdir(parents=True, exist_ok=True)
-        archive = subprocess.run(["git", "-C", SOURCE, "archive", RELEASED_COMMIT], stdout=subprocess.PIPE, check=True).stdout
+        archive = subprocess.run(["git", "-C", SOURCE, "archive", commit], stdout=subprocess.PIPE, check=True).stdout
         subprocess.run(["tar", "-x", "-C", folder / "source"], input=archive, check=True)
         subprocess.run(["cmake", "-S", folder / "source", "-B", folder / "build", "-G", "Ninja", "-DSTAGGER_MPI=OFF", "-DSTAGGER_TESTS=OFF"],
                        stdout=subprocess.DEVNULL, check=True)
@@ -63,9 +63,9 @@ def build_released(build: Path) -> Path:
 
 
 class Runner:
-    def __init__(self, build: Path, program: Path, devnet: Path, jobs: int, scratch: Path) -> None:
-        """The programs are copied into `scratch`, so that a build can go on while the stories run."""
-        self.templates, self.jobs = build / "chaos", jobs
+    def __init__(self, build: Path, program: Path, devnet: Path, jobs: int, scratch: Path, keep: Path | None = None) -> None:
+        """The programs are copied into `scratch`, so that a build can go on while the stories run. The hosts' files are copied into `keep`."""
+        self.templates, self.jobs, self.keep = build / "chaos", jobs, keep
         self.processors = sorted(os.sched_getaffinity(0))
         sources = {STAGGER: program, network.DEVNET: devnet, clock.DRIVER: build / "tests/libchaos_driver.so",
                    clock.PRELOAD: build / "tests/libchaos_preload.so", str(puppets.PUPPET): build / "tests/chaos_puppet"}
@@ -90,11 +90,12 @@ class Runner:
                     Path(shutil.copytree(new, f"{new}.whole", symlinks=True)).rename(folder)
         return folder
 
-    def start(self, story: Story, slot: int, patience_s: float, keep: Path | None) -> Sandbox:
+    def start(self, story: Story, slot: int, patience_s: float) -> Sandbox:
         files = {**self.files, str(network.TEMPLATE): self.find_template(story.complete_host()["chain"])}
-        return Sandbox(partial(play_and_judge, story, patience_s, keep is not None), files, self.processors[-1 - slot % len(self.processors)], keep)
+        processor = self.processors[-1 - slot % len(self.processors)]
+        return Sandbox(partial(play_and_judge, story, patience_s, self.keep is not None), files, processor, self.keep)
 
-    def run(self, stories: Iterable[Story], keep: Path | None = None) -> Iterator[tuple[int, Result]]:
+    def run(self, stories: Iterable[Story]) -> Iterator[tuple[int, Result]]:
         """Yields the position and the result of each story as it ends. If lag can have caused a violation, the story is repeated."""
         waiting = [(position, story, PATIENCE_S) for position, story in enumerate(stories)][::-1]
         running: dict[int, tuple[Sandbox, float, tuple[int, Story, int]]] = {}
@@ -102,7 +103,7 @@ class Runner:
             while waiting or running:
                 for slot in (slot for slot in range(self.jobs) if slot not in running and waiting):
                     job = waiting.pop()
-                    running[slot] = (self.start(job[1], slot, job[2], keep), time.monotonic() + STORY_LIMIT_S, job)
+                    running[slot] = (self.start(job[1], slot, job[2]), time.monotonic() + STORY_LIMIT_S, job)
                 ready = select.select([sandbox.result_file for sandbox, _, _ in running.values()], [], [], 10)[0]
                 for slot, (sandbox, deadline, (position, story, patience_s)) in list(running.items()):
                     if sandbox.result_file not in ready:

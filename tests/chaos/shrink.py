@@ -1,7 +1,7 @@
 """Makes a failing story as short and plain as it can be while it still shows the same violation."""
 from collections.abc import Iterator
 
-from .runner import Result, Runner
+from .runner import Runner
 from .steps import STEPS
 from .story import Story
 
@@ -29,13 +29,13 @@ def list_simpler(story: Story) -> Iterator[tuple[str, Story]]:
         yield f"plain {step}", replace_step(index, step | flags | version)
 
 
-def shrink(runner: Runner, failing: Result, key: tuple[str, str]) -> Result:
+def shrink(runner: Runner, failing: Story, key: tuple[str, str]) -> Story:
     tried: set[str] = set()
     while len(tried) < RUNS_MAX:
-        candidates = [(name, story) for name, story in list_simpler(failing.story) if name not in tried and story != failing.story][:runner.jobs]
+        candidates = [(name, story) for name, story in list_simpler(failing) if name not in tried and story != failing][:runner.jobs]
         if not candidates:
             break
         results = [result for _, result in sorted(runner.run(story for _, story in candidates), key=lambda pair: pair[0])]
         tried.update(name for (name, _), result in zip(candidates, results, strict=True) if key not in result.violations)
-        failing = next((result for result in results if key in result.violations), failing)
+        failing = next((result.story for result in results if key in result.violations), failing)
     return failing

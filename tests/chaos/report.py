@@ -1,0 +1,106 @@
+"""Gathers the summaries of a run, tells known violations from new ones, and decides the exit status."""
+import re
+from collections import Counter
+from collections.abc import Collection
+
+from .expected import Listed
+from .judge import DESIGNED
+from .runner import Result
+from .summary import Finding, Summary
+from .tally import format_table
+
+REPEATS = 5
+Failures = dict[tuple[str, str], list[str]]  # the names of the stories, by invariant and kind
+
+
+def format_log(result: Result) -> str:
+    """A line that keeps coming, as in a crash loop, is left out after a few times."""
+    history = result.history
+    lines = history.lines + [(violation.at, "VIOLATION", f"{name}: {kind}: {violation.detail}") for (name, kind), violation in result.violations.items()]
+    shown, recent = [result.story.describe()], dict[str, list[float]]()
+    for at, who, text in sorted(lines, key=lambda line: line[0]):
+        times = recent.setdefault(re.sub(r"(?<![.\d])\d+(?![.\d])", "", text), [])
+        times.append(at)
+        if len(times) <= REPEATS or at - times[-REPEATS - 1] > 300 or who in ("operator", "story", "VIOLATION"):
+            shown.append(f"{history.format_time(at):>7} {who:9} {text}")
+    return "\n".join([*shown, result.error])
+
+
+class Report:
+    def __init__(self, listed: Listed, ignored: Collection[str] = ()) -> None:
+        """listed: the violations that are expected. ignored: the invariants by which this run does not judge."""
+        self.listed, self.ignored = listed, ignored
+        self.summaries: dict[str, Summary] = {}
+
+    def add(self, summary: Summary) -> None:
+        self.summaries[summary.name] = summary
+
+    def list_findings(self, summary: Summary) -> list[Finding]:
+        return [finding for finding in summary.findings if finding.invariant not in self.ignored]
+
+    def has_failed(self, summary: Summary) -> bool:
+        return bool(summary.error) or any((summary.name, finding.invariant) not in self.listed for finding in self.list_findings(summary))
+
+    def format_findings(self, summary: Summary) -> list[str]:
+        return [f"{summary.name}: {finding.invariant}: {finding.kind}, at {finding.when}"
+                f"{' (expected)' * ((summary.name, finding.invariant) in self.listed)}: {finding.detail}" for finding in self.list_findings(summary)]
+
+    def group_failures(self, listed: bool) -> Failures:
+        """Returns either the violations that are expected, or the others."""
+        failures: Failures = {}
+        for name in sorted(self.summaries, key=lambda name: (len(name), name)):
+            for finding in self.list_findings(self.summaries[name]):
+                if ((name, finding.invariant) in self.listed) == listed:
+                    failures.setdefault((finding.invariant, finding.kind), []).append(name)
+        return dict(sorted(failures.items()))
+
+    def list_violated(self, listed: bool) -> list[str]:
+        return sorted({invariant for invariant, _ in self.group_failures(listed)})
+
+    def count_errors(self) -> int:
+        return sum(bool(summary.error) for summary in self.summaries.values())
+
+    def collect_pairs(self) -> set[str]:
+        return {pair for summary in self.summaries.values() for pair in summary.pairs}
+
+    def list_obsolete_lines(self) -> list[str]:
+        """Returns the lines of expected.txt whose story was judged by that invariant, and has kept it."""
+        judged = {name: {finding.invariant for finding in summary.findings} for name, summary in self.summaries.items() if not summary.error}
+        return [f"{name} {invariant}" for name, invariant in sorted(self.listed)
+                if name in judged and invariant not in judged[name] and invariant not in self.ignored]
+
+    def format_unlisted(self) -> str:
+        """Returns the lines that expected.txt lacks. The kind of violation stands in for the comment that a person has to write."""
+        return "\n".join(f"\n# {kind}\n" + "\n".join(f"{name} {invariant}" for name in names)
+                         for (invariant, kind), names in self.group_failures(listed=False).items())
+
+    def format_totals(self) -> str:
+        summaries, count = self.summaries.values(), len(self.summaries)
+        reached: dict[tuple[str, str], Counter[str]] = {}
+        for summary in (summary for summary in summaries if not summary.error):
+            reached.setdefault((summary.driver, summary.chain), Counter()).update(summary.reached)
+        story_s, processor_s = sum(summary.story_s for summary in summaries), sum(summary.processor_s for summary in summaries)
+        return (f"{format_table(reached)}\n\n{count} stories; on average {story_s / count / 60:.0f} minutes of a story in "
+                f"{processor_s / count:.1f} s of processor time; {sum(summary.lag_s > 0 for summary in summaries)} with lag")
+
+    def format_verdict(self) -> str:
+        verdict = f"violated: {', '.join(self.list_violated(listed=False)) or 'nothing'}"
+        if expected := self.list_violated(listed=True):
+            verdict += f"; as expected: {', '.join(expected)}"
+        if errors := self.count_errors():
+            verdict += f"; the harness has failed in {errors} stories"
+        return verdict
+
+    def format_shortfall(self, expect: int | list[str]) -> str:
+        """Returns what --expect asks for and the run has not found, or ""."""
+        violated = {*self.list_violated(listed=False), *self.list_violated(listed=True)}
+        if isinstance(expect, int):
+            count = len(violated & set(DESIGNED))
+            return f"only {count} of the invariants of the design are violated, not {expect}" if count < expect else ""
+        kept = [invariant for invariant in expect if invariant not in violated]
+        return f"not violated, although --expect asks for it: {', '.join(kept)}" if kept else ""
+
+    def decide_status(self, expect: int | list[str] | None) -> int:
+        if self.count_errors():
+            return 2
+        return int(bool(self.list_violated(listed=False) if expect is None else self.format_shortfall(expect)))
