@@ -17,13 +17,14 @@ LONGEST_WAIT_S = 60
 
 
 class Clock:
-    def __init__(self, now: float, patience_s: float) -> None:
-        """If a process computes for patience_s real seconds without waiting, the clock moves on, and counts that as lag."""
+    def __init__(self, now: float, patience_s: float, grid_s: float = 1, devnet_slowness: int = 6) -> None:
+        """If a process computes for patience_s real seconds without waiting, the clock moves on, and counts that as lag. All but the
+        shortest waits end on a multiple of grid_s. One second of `stagger devnet` takes devnet_slowness seconds."""
         self.driver = ctypes.CDLL(DRIVER, use_errno=True)
         for function in (self.driver.driver_run, self.driver.driver_lag, self.driver.driver_read_kill_countdown):
             function.restype = ctypes.c_int64
         self.now = now
-        if self.driver.driver_open(to_ns(now), to_ns(patience_s)) != 0:
+        if self.driver.driver_open(to_ns(now), to_ns(patience_s), to_ns(grid_s), devnet_slowness) != 0:
             raise OSError(ctypes.get_errno(), "the clock cannot be opened")
         Path(CLOCK_FILE).chmod(0o666)
         Path("/etc/ld.so.preload").write_text(PRELOAD + "\n")

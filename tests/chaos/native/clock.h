@@ -23,12 +23,8 @@
 #define NS_PER_MS INT64_C(1000000)
 #define NS_PER_S INT64_C(1000000000)
 #define CLOCK_NEVER INT64_MAX
-#define CLOCK_GRID_NS NS_PER_S
-#define CLOCK_EXACT_NS (25 * NS_PER_MS) /* shorter waits are not rounded */
-
-/* `stagger devnet` measures lengths of time so many times more slowly, and sends as many times fewer heartbeats, which would be half of
- * the cost of a story. Its wall clock, and so the time in its blocks, is everyone's. */
-#define CLOCK_DEVNET_SLOWNESS 6
+#define CLOCK_EXACT_PARTS                                                                          \
+    40 /* a wait that is shorter than such a part of the grid is not rounded */
 
 /* The wall clock at virtual time 0: 2050-01-01. Any earlier time of a file was written by the kernel, from the real clock. */
 #define CLOCK_EPOCH_NS (INT64_C(2524608000) * NS_PER_S)
@@ -43,6 +39,10 @@ struct clock_busy { /* a process that seems to use half of a processor for some 
 
 struct clock_shared {
     volatile int64_t now_ns;
+    int64_t grid_ns;
+    /* `stagger devnet` measures lengths of time so many times more slowly, and sends as many times fewer heartbeats, which would be half
+     * of the cost of a story. Its wall clock, and so the time in its blocks, is everyone's. */
+    int64_t devnet_slowness;
     /* The program under test is killed before so many more changes of a folder; 0: it is not. */
     volatile int64_t changes_until_kill;
     volatile int64_t step_count;

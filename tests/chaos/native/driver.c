@@ -19,7 +19,7 @@
 
 #include "tests/chaos/native/clock.h"
 
-#define LIVE_THREADS_MAX 400
+#define LIVE_THREADS_MAX 2000
 #define YIELDS_BEFORE_SLEEP 20
 #define NAP_NS (NS_PER_MS / 2)
 
@@ -32,7 +32,7 @@ static struct thread threads[LIVE_THREADS_MAX];
 static int thread_count, last_id = 1, settled_id = 1, loadavg_file;
 static int64_t patience_ns, lag_ns;
 
-int driver_open(int64_t now_ns, int64_t real_patience_ns);
+int driver_open(int64_t now_ns, int64_t real_patience_ns, int64_t grid_ns, int devnet_slowness);
 int64_t driver_run(int events, int64_t until_ns);
 int64_t driver_lag(void);
 void driver_set_busy(int process, int64_t from_ns, int64_t until_ns);
@@ -56,7 +56,7 @@ static void move_clock(int64_t to_ns)
 }
 
 /* Returns 0, or -1 with errno. If a thread keeps running for real_patience_ns, the clock moves without it, which counts as lag. */
-int driver_open(int64_t now_ns, int64_t real_patience_ns)
+int driver_open(int64_t now_ns, int64_t real_patience_ns, int64_t grid_ns, int devnet_slowness)
 {
     int file = open(CLOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
     if (file < 0 || ftruncate(file, sizeof *shared) != 0)
@@ -67,6 +67,8 @@ int driver_open(int64_t now_ns, int64_t real_patience_ns)
     if (shared == MAP_FAILED || loadavg_file < 0)
         return -1;
     patience_ns = real_patience_ns;
+    shared->grid_ns = grid_ns;
+    shared->devnet_slowness = devnet_slowness;
     move_clock(now_ns);
     return 0;
 }
@@ -103,11 +105,13 @@ static void find_new_threads(void)
     }
 }
 
-/* Returns the letter that /proc shows, or 0 if the thread is gone. Most threads wait in poll(), which wchan tells in half the time. */
+/* Returns the letter that /proc shows, or 0 if the thread is gone. Most threads wait in poll() or for a lock, which wchan tells in half
+ * the time. */
 static char read_state(const struct thread *thread)
 {
     char text[64] = "";
-    if (pread(thread->wchan_file, text, sizeof text - 1, 0) > 0 && strstr(text, "poll"))
+    if (pread(thread->wchan_file, text, sizeof text - 1, 0) > 0 &&
+        (strstr(text, "poll") || strstr(text, "futex")))
         return 'S';
     memset(text, 0, sizeof text);
     const char *name_end =

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <stdbool.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -23,6 +24,8 @@
 #include "tests/chaos/native/clock.h"
 
 #define TIMERS_MAX 256
+#define FAR_FUTURE                                                                                 \
+    ((struct timespec){.tv_sec = 2 * CLOCK_EPOCH_NS / NS_PER_S}) /* on any real clock */
 
 struct clock_shared *story_clock;
 static int64_t slowness = 1;
@@ -38,9 +41,14 @@ static int timer_count;                 /* the highest of them, plus one */
 
 static _Thread_local bool inside_zmq_poll, zmq_poll_timed_out;
 
-static void ignore_signal(int number)
+/* The real time at which this thread's wait for a condition ends. No signal interrupts that wait, but the C library reads the time
+ * again after each. */
+static _Thread_local struct timespec condition_limit;
+
+static void end_wait(int number)
 {
     (void)number;
+    condition_limit.tv_sec = 0;
 }
 
 __attribute__((constructor)) static void map_clock(int count, char **words)
@@ -51,8 +59,8 @@ __attribute__((constructor)) static void map_clock(int count, char **words)
     void *memory = mmap(NULL, sizeof *story_clock, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
     (void)syscall(SYS_close, file);
     story_clock = memory == MAP_FAILED ? NULL : memory;
-    if (count > 1 && strcmp(words[1], "devnet") == 0)
-        slowness = CLOCK_DEVNET_SLOWNESS;
+    if (story_clock && count > 1 && strcmp(words[1], "devnet") == 0)
+        slowness = story_clock->devnet_slowness;
 }
 
 static int64_t to_ns(const struct timespec *time)
@@ -171,9 +179,10 @@ typedef int blocking_call(void *arguments, const sigset_t *mask);
 
 static int64_t round_up_deadline(int64_t deadline_ns)
 {
-    if (deadline_ns - story_clock->now_ns < CLOCK_EXACT_NS)
+    int64_t grid_ns = story_clock->grid_ns;
+    if (deadline_ns - story_clock->now_ns < grid_ns / CLOCK_EXACT_PARTS)
         return deadline_ns;
-    return (deadline_ns + CLOCK_GRID_NS - 1) / CLOCK_GRID_NS * CLOCK_GRID_NS;
+    return (deadline_ns + grid_ns - 1) / grid_ns * grid_ns;
 }
 
 /* timeout_ns below 0: none. The handler is set each time, because programs reset all handlers in their children. */
@@ -198,8 +207,7 @@ static int wait_on_clock(blocking_call *call, void *arguments, int64_t timeout_n
             return call(arguments, &mask);
         (void)sigdelset(&mask, CLOCK_WAKE_SIGNAL);
         (void)sigaction(CLOCK_WAKE_SIGNAL,
-                        &(struct sigaction){.sa_handler = ignore_signal, .sa_flags = SA_RESTART},
-                        NULL);
+                        &(struct sigaction){.sa_handler = end_wait, .sa_flags = SA_RESTART}, NULL);
         story_clock->deadline_ns[thread] = round_up_deadline(next_ns);
         int result = call(arguments, &mask);
         bool woken = story_clock->deadline_ns[thread] == 0;
@@ -313,12 +321,17 @@ int nanosleep(const struct timespec *length, struct timespec *left)
     return result;
 }
 
+static int64_t measure_time_left(clockid_t which, const struct timespec *until)
+{
+    struct timespec now;
+    (void)clock_gettime(which, &now);
+    return to_ns(until) > to_ns(&now) ? to_ns(until) - to_ns(&now) : 0;
+}
+
 int clock_nanosleep(clockid_t which, int flags, const struct timespec *when, struct timespec *left)
 {
-    struct timespec now = {0};
-    if (flags & TIMER_ABSTIME)
-        (void)clock_gettime(which, &now);
-    struct timespec length = from_ns(to_ns(when) > to_ns(&now) ? to_ns(when) - to_ns(&now) : 0);
+    struct timespec length =
+        flags & TIMER_ABSTIME ? from_ns(measure_time_left(which, when)) : *when;
     return nanosleep(&length, left) == 0 ? 0 : errno;
 }
 
@@ -335,16 +348,80 @@ unsigned sleep(unsigned seconds)
     return (unsigned)left.tv_sec;
 }
 
-/* A wait for a condition can end early, so it checks once for each step of the grid. */
+struct signal_arguments {
+    const sigset_t *wanted;
+    siginfo_t *about;
+};
+
+static int call_signal(void *arguments, const sigset_t *mask)
+{
+    FIND_REAL(sigtimedwait);
+    const struct signal_arguments *given = arguments;
+    sigset_t before;
+    (void)pthread_sigmask(SIG_SETMASK, mask, &before);
+    int result = real(given->wanted, given->about, mask ? NULL : &(struct timespec){0});
+    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+    return result;
+}
+
+int sigtimedwait(const sigset_t *restrict wanted, siginfo_t *restrict about,
+                 const struct timespec *restrict timeout)
+{
+    FIND_REAL(sigtimedwait);
+    if (!story_clock)
+        return real(wanted, about, timeout);
+    return wait_on_clock(call_signal, &(struct signal_arguments){wanted, about},
+                         timeout ? to_ns(timeout) : -1, NULL);
+}
+
+/* --- waits of one thread for another, as in Python's locks --- */
+
+static int call_semaphore(void *semaphore, const sigset_t *mask)
+{
+    FIND_REAL(sem_clockwait);
+    sigset_t before;
+    (void)pthread_sigmask(SIG_SETMASK, mask, &before);
+    int result = real(semaphore, CLOCK_MONOTONIC, mask ? &FAR_FUTURE : &(struct timespec){0});
+    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+    return result;
+}
+
+int sem_clockwait(sem_t *restrict semaphore, clockid_t which, const struct timespec *restrict until)
+{
+    FIND_REAL(sem_clockwait);
+    if (!story_clock)
+        return real(semaphore, which, until);
+    return wait_on_clock(call_semaphore, semaphore, measure_time_left(which, until), NULL);
+}
+
+struct condition_arguments {
+    pthread_cond_t *condition;
+    pthread_mutex_t *mutex;
+};
+
+/* Always succeeds, as a wait for a condition may end early. A second wait could miss the signal of another thread. */
+static int call_condition(void *arguments, const sigset_t *mask)
+{
+    FIND_REAL(pthread_cond_timedwait);
+    const struct condition_arguments *given = arguments;
+    sigset_t before;
+    if (!mask)
+        return 0;
+    condition_limit = FAR_FUTURE;
+    (void)pthread_sigmask(SIG_SETMASK, mask, &before);
+    (void)real(given->condition, given->mutex, &condition_limit);
+    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+    return 0;
+}
+
 int pthread_cond_timedwait(pthread_cond_t *condition, pthread_mutex_t *mutex,
                            const struct timespec *until)
 {
     FIND_REAL(pthread_cond_timedwait);
     if (!story_clock)
         return real(condition, mutex, until);
-    int64_t until_ns = to_ns(until) - (to_ns(until) >= CLOCK_EPOCH_NS ? CLOCK_EPOCH_NS : 0);
-    (void)pthread_mutex_unlock(mutex);
-    (void)usleep(CLOCK_EXACT_NS / 1000);
-    (void)pthread_mutex_lock(mutex);
-    return story_clock->now_ns >= until_ns ? ETIMEDOUT : 0;
+    clockid_t which = to_ns(until) >= CLOCK_EPOCH_NS ? CLOCK_REALTIME : CLOCK_MONOTONIC;
+    (void)wait_on_clock(call_condition, &(struct condition_arguments){condition, mutex},
+                        measure_time_left(which, until), NULL);
+    return measure_time_left(which, until) == 0 ? ETIMEDOUT : 0;
 }
