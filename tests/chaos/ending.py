@@ -6,9 +6,9 @@ import asyncio
 import re
 from typing import Any
 
-from .history import MISSING_STATE, Event
+from .history import FOREVER, MISSING_STATE, Event
 from .host.agent import CONFIG
-from .host.disks import format_signing_state
+from .host.disks import HOME, format_signing_state
 from .host.host import Host
 from .host.node import read_settings_writer
 from .machine.clock import now
@@ -72,6 +72,8 @@ def find_data_problem(host: Host) -> str:
     rank = version.rank if version else 0
     if not mark or not host.disks.has_good_data() or mark.format > rank:
         return "the data are unusable"
+    if any(not file.read_text() for file in HOME.glob("data/upgrade-info.json")):
+        return "upgrade-info.json is empty"
     if (writer := read_settings_writer()) and versions[writer].rank > rank:
         return "the settings are unusable"
     return "the signing state is missing" if host.disks.read_signing_state() == MISSING_STATE else ""
@@ -121,6 +123,15 @@ async def ask_for_good_version(host: Host) -> None:
         await host.type(fill_in(host, "stagger reboot --to NAME --expected 1m"))
 
 
+async def restart_failed_node(host: Host, attempts: list[str]) -> None:
+    """OPERATOR.md, "The disk is full or broken". If that has not helped, he restarts it behind stagger's back."""
+    if attempts[-1:] != ["restarted"]:
+        attempts.append("restarted")
+        await host.type("stagger reboot")
+    elif await host.stop_node_by_hand():
+        await host.start_node_by_hand()
+
+
 async def use_own_means(host: Host, status: dict[str, Any] | None, attempts: list[str]) -> None:
     """He asks stagger for another version and changes the binary behind its back by turns."""
     running = host.nodes.list_running()
@@ -141,6 +152,8 @@ async def use_own_means(host: Host, status: dict[str, Any] | None, attempts: lis
         await repair_by_hand(host, replaces_binary=bool(version_problem))
     elif not running:
         await host.start_node_by_hand()
+    elif running[0].run.failed_at < FOREVER:
+        await restart_failed_node(host, attempts)
     if status and status.get("errand") == "maintenance" and not (find_version_problem(host) or find_data_problem(host)):
         await host.type("stagger unpause")
 

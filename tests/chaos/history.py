@@ -41,6 +41,7 @@ class Event(Enum):
     INSTALL_SCRIPT_GUESSED = auto()  # it was told to restore, but not which installation to undo
     DISK_FULL = auto()
     ROOM_MADE = auto()
+    STRANGER_STOPPED = auto()  # another user's process has got SIGTERM
     ENDING_BEGAN = auto()
 
 
@@ -95,6 +96,8 @@ class Run:
     last_block: int = 0  # that it has executed
     chain: str = FIRST_CHAIN  # on which it has come to run
     chain_id: str = ""  # of the genesis that it has found; only in a story with several hosts
+    serves_at: float = FOREVER  # when it has opened its RPC
+    failed_at: float = FOREVER  # when its consensus has failed on a full disk; it keeps answering
 
 
 @dataclass(frozen=True)
@@ -148,6 +151,14 @@ class Inventory:
     gains: list[str]  # what root has done for the node's user beyond that user's rights
 
 
+@dataclass(frozen=True)
+class Loss:
+    """A file that a power cut has emptied or shortened."""
+    at: float
+    path: str
+    installed: str  # the version that would have been started
+
+
 @dataclass
 class Ailment:
     """What was wrong with another member of the host's group."""
@@ -190,6 +201,7 @@ class History:
     commands: list[Command] = field(default_factory=list)
     statuses: list[Status] = field(default_factory=list)
     inventories: list[Inventory] = field(default_factory=list)
+    losses: list[Loss] = field(default_factory=list)
     events: list[tuple[float, Event]] = field(default_factory=list)
     pages: list[tuple[float, str]] = field(default_factory=list)  # the urgent messages that the pager of a calm story has got
     lines: list[tuple[float, str, str]] = field(default_factory=list)  # time, who, text: the log of the whole story

@@ -13,6 +13,7 @@ from .ending import follow_advice
 from .history import FOREVER, Actor, Event, Version
 from .host.agent import CONFIG
 from .host.driver_process import TREE
+from .host.full_disk import fill_disk_for
 from .host.host import Host, wait_until
 from .host.node import APP_SETTINGS
 from .machine.processes import Output, send_signal
@@ -89,6 +90,7 @@ async def let_time_pass(host: Host) -> None:
 
 async def unpack_snapshot(host: Host, choice: int) -> None:
     host.unpack_snapshot(("kept", "old", "zero", "missing")[choice % 4])
+    host.cache.write_back()  # stagger could not tell a snapshot that a power cut has damaged from a whole one
 
 
 async def make_backup(host: Host, choice: int) -> None:
@@ -112,7 +114,7 @@ async def run_node_in_terminal(host: Host, choice: int) -> None:
         finally:
             host.recorder.note(Event.NODE_STOPPED_BY_HAND)
             node.send(signal.SIGKILL)
-    if host.driver.find_binary().exists():
+    if host.driver.find_installed():
         node = host.driver.spawn_node(host.driver.find_binary(), Actor.OPERATOR, Output(lambda _: None).writer)
         host.processes.start_task(stop_later())
 
@@ -306,5 +308,6 @@ STEPS = {
     "restart the node now": StepKind(type_command, 0, {"command": ("reboot --now", "reboot --now --wait"), "twice": SELDOM}),
     "migrate the chain": StepKind(migrate_chain, 0, {"seconds": (600,)}),
     "let a spare sign": StepKind(let_spare_sign, 0, {"cause": ("crash", "maintenance"), "seconds": (240, 130, 500), "restarts": (False, True)}),
+    "fill the disk": StepKind(fill_disk_for, 0, {"seconds": (20, 90, 300)}),
     "do nothing": StepKind(let_time_pass, 0),
 }

@@ -30,7 +30,21 @@ HOST_DIMENSIONS: dict[str, dict[str, int]] = {
     "node_user": {"root": 3, "its own": 1},
     "group": {"none": 1, "keeps one": 0, "keeps two": 0},  # only draw_group_story() has one
     "pager": {"none": 1, "a command": 0},  # only calm stories have one, and it must stay silent
+    # Only FURTHER_DIMENSIONS gives these a weight.
+    "sidecar": {"no": 1},
+    "stranger": {"no": 1},
+    "container": {"plain": 1},
+    "power_cut": {"keeps writes": 1},
 }
+# The weights of seeds above 2600. Lower seeds keep their stories, since suites and broken variants name them.
+FURTHER_DIMENSIONS = HOST_DIMENSIONS | {
+    "sidecar": {"no": 6, "in the data": 2, "in the home": 1},  # where it locks a database
+    "stranger": {"no": 8, "the same command": 1, "a remote signer": 2, "a halt height": 1},  # what another user's process shows
+    "container": {"plain": 3, "cosmovisor": 2},  # what the image starts, with the driver docker
+    "power_cut": {"keeps writes": 1, "loses writes": 3},  # that were not synced
+}
+FURTHER_STEPS = {name: kind.weight for name, kind in STEPS.items()} | {"crash the host": 14, "fill the disk": 10, "upgrade the chain": 12,
+                                                                       "restart the node now": 4}
 # When a step begins: so many seconds after the previous one began, or after the node's next stop or start.
 MOMENTS = {"time": (420, 0, 3, 20, 60, 60, 150, 150, 420), "stop": (0, 1, 2, 6, 15), "start": (0, 2, 10, 45, 120)}
 MOMENT_WEIGHTS = (3, 2, 2)
@@ -105,11 +119,11 @@ def draw_step(chance: random.Random, chain: str, is_first: bool, weights: dict[s
     return step
 
 
-def draw_general_story(seed: int) -> Story:
+def draw_general_story(seed: int, dimensions: dict[str, dict[str, int]] = HOST_DIMENSIONS, weights: dict[str, int] | None = None) -> Story:
     """Each dimension has a generator of its own, so that a new dimension leaves the others as they were for each seed."""
-    host = {name: pick(random.Random(f"{seed} {name}"), values) for name, values in HOST_DIMENSIONS.items()}
+    host = {name: pick(random.Random(f"{seed} {name}"), values) for name, values in dimensions.items()}
     count = random.Random(f"{seed} steps").choice(STEP_COUNTS)
-    steps = [draw_step(random.Random(f"{seed} step {number}"), host["chain"], number == 0) for number in range(count)]
+    steps = [draw_step(random.Random(f"{seed} step {number}"), host["chain"], number == 0, weights) for number in range(count)]
     return Story({name: value for name, value in host.items() if value != next(iter(HOST_DIMENSIONS[name]))}, steps)
 
 
@@ -193,6 +207,19 @@ def draw_restart_story(seed: int) -> Story:
     return Story(story.host, steps)
 
 
+def draw_further_story(seed: int) -> Story:
+    """Draws a general story with the further weights. Half of the seeds take the steps of another subject instead, and those are
+    interrupted by a power cut where they would kill a process."""
+    story = draw_general_story(seed, FURTHER_DIMENSIONS, FURTHER_STEPS)
+    if seed % 2:
+        return move_to_sentry(story) if seed % 10 == 9 else story
+    subject = (draw_switch_story, draw_agreed_story, draw_switch_story, draw_spare_story)[seed // 2 % 4](seed)
+    host = {name: value for name, value in story.host.items() if len(HOST_DIMENSIONS[name]) == 1} | subject.host
+    if subject.steps[0]["do"] == "upgrade the chain":
+        host["driver"] = pick(random.Random(f"{seed} driver"), HOST_DIMENSIONS["driver"])
+    return Story(host, [step | {"kill": step["kill"] | {"whole_host": True}} if "kill" in step else step for step in subject.steps])
+
+
 # Seeds whose stories concentrate on one subject. All others get a general story.
 SUBJECTS: dict[range, Callable[[int], Story]] = {
     range(2001, 2101): draw_agreed_story,
@@ -201,6 +228,7 @@ SUBJECTS: dict[range, Callable[[int], Story]] = {
     range(2301, 2401): draw_group_story,
     range(2401, 2501): draw_spare_story,
     range(2501, 2601): draw_restart_story,
+    range(2601, 3001): draw_further_story,
 }
 
 

@@ -11,7 +11,7 @@ from urllib.parse import parse_qs, unquote, urlsplit
 
 from ..history import Actor, Version
 from ..machine.clock import EPOCH_S, now
-from ..machine.processes import Output, Process, show_control_group
+from ..machine.processes import Output, Process, list_children, show_control_group
 from ..machine.puppets import Puppet
 from .node import read_actor
 from .supervisor import ARGUMENTS, GRACE_S, Driver, Service
@@ -35,9 +35,10 @@ class Container:
         self.engine, self.name = engine, name
         engine.created += 1
         self.id = make_id(f"container {engine.created}")
+        self.control_group = f"/system.slice/docker-{self.id}.scope"
         self.image = engine.find_image(config["Image"])
         self.host_config = config.pop("HostConfig")
-        self.config = {"Entrypoint": [engine.binary_name], "Cmd": ARGUMENTS, "Env": [], "Labels": {}, "WorkingDir": "", **config}
+        self.config = {**engine.describe_image(), "Labels": {}, "WorkingDir": "", **config}
         self.binary = IMAGES / self.image / "bin" / engine.binary_name
         self.log: list[str] = []
         self.output = Output(self.log.append)
@@ -47,8 +48,8 @@ class Container:
         self.set_policy(self.host_config["RestartPolicy"])
 
     def spawn(self, by: Actor) -> Process:
-        process = self.engine.spawn_node(self.binary, by, self.output.writer)
-        show_control_group(process.pid, f"/system.slice/docker-{self.id}.scope")
+        process = self.engine.spawn_container(self, by)
+        show_control_group(process.pid, self.control_group)
         return process
 
     def set_policy(self, policy: dict[str, Any]) -> None:
@@ -65,19 +66,22 @@ class Container:
         self.engine.announce(self, "stop")
 
     def inspect(self) -> dict[str, Any]:
-        service = self.service
+        service, (program, *arguments) = self.service, self.engine.list_command()
         code = 0 if service.process else service.exit_status if service.exit_status >= 0 else 128 - service.exit_status
         state = {"Running": self.is_running, "Paused": False, "Restarting": self.is_running and not service.process, "ExitCode": code, "Error": "",
                  "StartedAt": format_time(service.started_at), "Pid": service.process.pid if service.process else 0}
-        return {"Id": self.id, "Name": f"/{self.name}", "Path": self.engine.binary_name, "Args": ARGUMENTS, "State": state,
+        return {"Id": self.id, "Name": f"/{self.name}", "Path": program, "Args": arguments, "State": state,
                 "Image": f"sha256:{make_id(self.image)}", "RestartCount": service.restarts, "Config": self.config, "HostConfig": self.host_config,
                 "Mounts": [{"Type": "bind", "Source": "/srv", "Destination": "/srv", "RW": True}], "NetworkSettings": {"Ports": {}, "Networks": {}}}
 
     def list_processes(self) -> Answer:
         if not self.service.process:
             return 409, {"message": f"Container {self.id} is not running"}
-        row = ["root", str(self.service.process.pid), "1", " ".join([self.engine.binary_name, *ARGUMENTS])]
-        return 200, {"Titles": ["UID", "PID", "PPID", "CMD"], "Processes": [row]}
+        first = self.service.process.pid
+        rows = [["root", str(first), "1", " ".join(self.engine.list_command())]]
+        rows += [["root", str(node.puppet.pid), str(first), " ".join([str(node.puppet.binary), *ARGUMENTS])]
+                 for node in self.engine.nodes.list_running() if node.puppet.pid in list_children(first)]
+        return 200, {"Titles": ["UID", "PID", "PPID", "CMD"], "Processes": rows}
 
     def read_log(self) -> bytes:
         return b"".join(struct.pack(">BxxxI", 1, len(line.encode()) + 1) + line.encode() + b"\n" for line in self.log[-500:])
@@ -97,6 +101,19 @@ class DockerDriver(Driver):
         self.switch_by_hand(target)
         await self.start_by_hand()
         return target
+
+    def list_command(self) -> list[str]:
+        """Returns the command of each image."""
+        return [self.binary_name, *ARGUMENTS]
+
+    def list_variables(self) -> list[str]:
+        return []
+
+    def describe_image(self) -> dict[str, list[str]]:
+        return {"Entrypoint": self.list_command()[:1], "Cmd": self.list_command()[1:], "Env": self.list_variables()}
+
+    def spawn_container(self, container: Container, by: Actor) -> Process:
+        return self.spawn_node(container.binary, by, container.output.writer)
 
     def stage(self, version: Version) -> str:
         self.write_version(IMAGES / version.name, version)
@@ -211,8 +228,7 @@ class DockerDriver(Driver):
         if path == "/containers/create":
             return self.create_container(query["name"], body)
         if (found := re.fullmatch(r"/images/(.+)/json", path)) and (image := self.find_image(found[1])):
-            return 200, {"Id": f"sha256:{make_id(image)}", "RepoTags": [f"node:{image}"],
-                         "Config": {"Entrypoint": [self.binary_name], "Cmd": ARGUMENTS}}
+            return 200, {"Id": f"sha256:{make_id(image)}", "RepoTags": [f"node:{image}"], "Config": self.describe_image()}
         if (found := re.fullmatch(r"/containers/([^/]+)/?(\w*)", path)) and (container := self.find_container(found[1])):
             return await self.act_on_container(container, "remove" if method == "DELETE" else found[2], query, body)
         return 404, {"message": f"No such object: {path}"}

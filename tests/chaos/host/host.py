@@ -12,7 +12,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from ..history import Actor, Command, Event, Inventory, Mark, Version, is_whole
+from ..history import Actor, Command, Event, Inventory, Loss, Mark, Version, is_whole
 from ..machine.clock import Clock, now
 from ..machine.processes import Output, Process, Processes, list_processes, send_signal
 from ..machine.puppets import Puppet, Puppets, write_puppet
@@ -22,6 +22,7 @@ from ..network import CHAINS, UPGRADE_NAME, Network, start_network
 from ..recorder import Recorder
 from .agent import CONFIG, STAGGER, Agent
 from .behaviours import BEHAVIOURS
+from .bystanders import start_bystanders
 from .disks import (
     AGENT_DIR,
     BACKUP_DISK,
@@ -38,11 +39,13 @@ from .disks import (
     write_place,
 )
 from .driver_command import CommandDriver
+from .driver_cosmovisor import CosmovisorDriver
 from .driver_docker import DockerDriver, make_id
 from .driver_process import ProcessDriver
 from .driver_systemd import SystemdDriver
 from .node import ACTOR_VARIABLE, APP_SETTINGS, Nodes
 from .node_user import NodeUser
+from .page_cache import PageCache
 from .supervisor import Driver
 
 DRIVERS: dict[str, type[Driver]] = {"process": ProcessDriver, "systemd": SystemdDriver, "docker": DockerDriver, "command": CommandDriver}
@@ -70,6 +73,7 @@ class Host:
         self.disks = Disks(Layout(drawn["data"], drawn["database"], drawn["wasm"], drawn["state_file"], drawn["agent_dir"]), self.user)
         self.nodes = self.create_nodes()
         self.driver = self.create_driver()
+        self.cache = PageCache([MAIN_DISK, FAST_DISK, BACKUP_DISK, AGENT_DIR, CONFIG.parent])
         self.agent = Agent(processes, recorder, in_terminal=drawn["output"] == "terminal")
         self.is_up = True
         self.hands = asyncio.Lock()  # the operator does one piece of manual work at a time
@@ -86,7 +90,8 @@ class Host:
         return Nodes(self.disks, self.network, self.clock, self.processes, self.recorder)
 
     def create_driver(self) -> Driver:
-        return DRIVERS[self.drawn["driver"]](self.nodes, self.puppets, self.recorder)
+        has_cosmovisor = (self.drawn["driver"], self.drawn["container"]) == ("docker", "cosmovisor")
+        return (CosmovisorDriver if has_cosmovisor else DRIVERS[self.drawn["driver"]])(self.nodes, self.puppets, self.recorder)
 
     async def install(self) -> None:
         BOOT_ID.write_text(f"{uuid.uuid4()}\n")
@@ -122,6 +127,9 @@ class Host:
             raise RuntimeError("the agent does not get ready")
         if self.drawn["room"] in ROOM_SHARES:
             self.disks.limit_room(self.disks.find_data_disk(), int(ROOM_SHARES[self.drawn["room"]] * self.disks.measure_data()))
+        start_bystanders(self)
+        if self.drawn["power_cut"] == "loses writes":
+            self.processes.start_task(self.cache.run())
 
     def add_commands(self) -> None:
         Path("/usr/local/bin/sudo").write_text('#!/bin/sh\nexec "$@"\n')
@@ -343,7 +351,7 @@ class Host:
     # --- the whole host ---
 
     async def crash_and_boot(self, seconds: float) -> None:
-        """Kills all processes of the host at once. The disks keep everything that was written."""
+        """Kills all processes of the host at once. What the disks keep is a dimension of the host."""
         if not self.is_up:
             return
         self.is_up = False
@@ -353,6 +361,10 @@ class Host:
         for pid in list_processes():
             if not self.network.owns(pid):
                 send_signal(pid, signal.SIGKILL)
+        installed = self.driver.find_installed()
+        for path in self.cache.cut_power():
+            self.history.losses.append(Loss(now(), str(path), installed))
+            self.recorder.log("story", f"the power cut leaves {path.stat().st_size} bytes of {path}")
         await asyncio.sleep(seconds)
         BOOT_ID.write_text(f"{uuid.uuid4()}\n")
         self.is_up = True

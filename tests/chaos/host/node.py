@@ -18,8 +18,9 @@ from ..machine.processes import Processes, is_alive
 from ..machine.puppets import Puppet
 from ..network import DEVNET, FOLDER, UPGRADE_NAME, Network
 from ..recorder import Recorder
-from .disks import HOME, TABLE, Disks, name_table, write_mark
+from .disks import HOME, MARK_FILE, TABLE, Disks, name_table, write_mark
 from .node_user import NodeUser
+from .page_cache import mark_synced
 
 ACTOR_VARIABLE = "CHAOS_ACTOR"  # who has started a process; stagger's processes do not have it
 APP_SETTINGS = HOME / "config/app.toml"
@@ -47,6 +48,8 @@ def replace_file(path: Path, text: str, user: NodeUser) -> None:
     try:
         temporary.write_text(text)
         user.give(temporary)
+        if path.name != "upgrade-info.json":  # the Cosmos SDK does not sync it
+            mark_synced(temporary)
         temporary.rename(path)
     finally:
         temporary.unlink(missing_ok=True)
@@ -183,6 +186,8 @@ class Node:
             raise Panic("failed to load latest version: the store was written by a newer version")
         if self.run.settings_writer and versions[self.run.settings_writer].rank > self.version.rank:
             raise Panic("error reading app.toml: unknown field")
+        if self.version.software == UPGRADE_NAME and any(not file.read_text() for file in HOME.glob("data/upgrade-info.json")):
+            raise Panic("failed to read upgrade info from disk: unexpected end of JSON input")
         if self.version.rewrites_settings and self.run.settings_writer != self.version.name:
             replace_file(APP_SETTINGS, re.sub(r"written-by.*\n", "", APP_SETTINGS.read_text()) + f'written-by = "{self.version.name}"\n',
                          self.disks.user)
@@ -191,6 +196,7 @@ class Node:
             if tables > mark.tables:
                 (folder / name_table(place, mark.tables)).unlink(missing_ok=True)
                 (folder / name_table(place, mark.tables)).write_bytes(TABLE)
+                mark_synced(folder / name_table(place, mark.tables))
                 self.disks.user.give(folder / name_table(place, mark.tables))
         self.mark = mark
         if self.version.converts_data and mark.format < self.version.rank:
@@ -201,6 +207,7 @@ class Node:
         self.mark = dataclasses.replace(self.mark, **changes)  # type: ignore[arg-type]
         for place, folder in self.folders.items():
             write_mark(folder, place, self.mark)
+            mark_synced(folder / MARK_FILE)
 
     def show_busy(self, busy: bool) -> None:
         self.busy_since = self.busy_since or now()
@@ -221,7 +228,7 @@ class Node:
             (self.private_home / "config/app.toml").write_text(self.settings)
             (self.private_home / "data/halted").write_text(json.dumps({"executed": self.mark.height}))
         self.disks.user.give_tree(self.private_home / "data")
-        self.is_serving = True
+        self.is_serving, self.run.serves_at = True, min(self.run.serves_at, now())
         software = self.version.software + self.nodes.network.sdk + fault
         self.puppet.tell("run " + "\t".join([DEVNET, "devnet", "node", "run", str(self.nodes.network.own_number), "--dir", str(FOLDER),
                                              "--software", software]))

@@ -3,7 +3,7 @@ import os
 from collections.abc import Sequence
 from pathlib import Path
 
-USER = 1000
+USER, STRANGER = 1000, 1001
 PRIVATE = Path("/root/private")
 SECRET = "Only root may read this.\n"
 # Links that the user lays where stagger reads, writes or removes, and that leave the node working.
@@ -14,6 +14,11 @@ TRAPS = {"config/more.toml": "file", "cosmovisor/upgrades/trap": "folder", ".sta
 def can_be_other_user() -> bool:
     """A user namespace of someone who is not root has one user only."""
     return Path("/proc/self/uid_map").read_text().split()[2] != "1"
+
+
+def launch_as(user: int, words: Sequence[str | Path]) -> list[str]:
+    """Returns the words that start a process as this user."""
+    return [*(["/usr/bin/setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups"] if user else []), *map(str, words)]
 
 
 def describe_private_files() -> list[tuple[str, int, int, str]]:
@@ -39,8 +44,7 @@ class NodeUser:
             self.give(folder, *folder.rglob("*"))
 
     def launch(self, words: Sequence[str | Path]) -> Sequence[str | Path]:
-        """Returns the words that start a process as this user."""
-        return ["/usr/bin/setpriv", f"--reuid={self.id}", f"--regid={self.id}", "--clear-groups", *words] if self.id else words
+        return launch_as(self.id, words)
 
     def lay_traps(self, home: Path) -> None:
         if not self.id:

@@ -91,8 +91,9 @@ class Driver:
         raise NotImplementedError
 
     def find_installed(self) -> str:
-        """Returns the name of the version that would be started."""
-        return read_name(self.find_binary()) if self.find_binary().exists() else ""
+        """Returns the name of the version that would be started; "" if its binary is missing, or empty after a power cut."""
+        binary = self.find_binary()
+        return read_name(binary) if binary.exists() and binary.stat().st_size else ""
 
     def find_binary(self) -> Path:
         raise NotImplementedError

@@ -146,3 +146,12 @@ def show_control_group(pid: int, group: str) -> None:
     file = Path(f"/run/chaos/cgroup-{pid}")
     file.write_text(f"0::{group}\n")
     bind(file, Path(f"/proc/{pid}/cgroup"))
+
+
+def list_children(parent: int) -> list[int]:
+    children = []
+    for pid in list_processes():
+        with contextlib.suppress(OSError):
+            if int(Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[1]) == parent and is_alive(pid):
+                children.append(pid)
+    return children

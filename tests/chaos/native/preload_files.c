@@ -1,9 +1,11 @@
 /* Makes files agree with the clock of a story (clock.h): their times, and the processor time that /proc shows. As work takes no time
- * there, it also kills the program under test in the middle of its work on folders, when the harness asks for that. */
+ * there, it also kills the program under test in the middle of its work on folders, when the harness asks for that.
+ * And it reports what is synced, so that a power cut can lose the rest (host/page_cache.py). */
 #undef _FORTIFY_SOURCE
 #define _GNU_SOURCE
 
 #include <dlfcn.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdarg.h>
@@ -12,14 +14,17 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include "tests/chaos/native/clock.h"
 
 #define PROGRAM_UNDER_TEST "/usr/local/bin/stagger"
-#define DISKS "/srv/" /* the node's home and all its other disks are below it */
+#define DISKS "/srv/"             /* the node's home and all its other disks are below it */
+#define SYNCS_SOCKET "/run/syncs" /* it exists only if a power cut loses writes */
 #define FIELDS_BEFORE_USER_TIME 11
 #define NS_PER_BUSY_TICK (20 * NS_PER_MS)
 
@@ -136,6 +141,62 @@ int open(const char *path, int flags, ...)
     va_end(more);
     int copy = open_busy_stat(path);
     return copy >= 0 ? copy : openat(AT_FDCWD, path, flags, mode);
+}
+
+/* --- syncs --- */
+
+/* Tells the harness what has been synced, and waits until it has taken note. Inode 0 stands for all files of the device, and device 0
+ * for all devices. */
+static void report_sync(dev_t device, ino_t inode, off_t length)
+{
+    const struct sockaddr_un address = {AF_UNIX, SYNCS_SOCKET};
+    char text[80];
+    int error = errno;
+    int size = snprintf(text, sizeof text, "%llu %llu %lld\n", (unsigned long long)device,
+                        (unsigned long long)inode, (long long)length);
+    int harness =
+        access(SYNCS_SOCKET, W_OK) == 0 ? socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0) : -1;
+    if (harness >= 0 && connect(harness, (const struct sockaddr *)&address, sizeof address) == 0 &&
+        send(harness, text, (size_t)size, MSG_NOSIGNAL) == size) {
+        while (read(harness, text, 1) < 0 && errno == EINTR) {
+        }
+    }
+    if (harness >= 0)
+        (void)close(harness);
+    errno = error;
+}
+
+int fsync(int file)
+{
+    FIND_REAL(fsync);
+    struct stat about;
+    if (story_clock && fstat(file, &about) == 0 && S_ISREG(about.st_mode))
+        report_sync(about.st_dev, about.st_ino, about.st_size);
+    return real(file);
+}
+
+int fdatasync(int file)
+{
+    return fsync(file);
+}
+
+int syncfs(int file)
+{
+    FIND_REAL(syncfs);
+    struct stat about;
+    if (story_clock && fstat(file, &about) == 0)
+        report_sync(about.st_dev, 0, 0);
+    return real(file);
+}
+
+/* In a story the real one is left out, since it would sync the disks of the real machine. */
+void sync(void)
+{
+    FIND_REAL(sync);
+    if (story_clock)
+        report_sync(0, 0, 0);
+    else
+        real();
 }
 
 /* --- a kill before a change of a folder --- */

@@ -1,0 +1,61 @@
+"""What a power cut leaves of the host's files: each has the length that it had when it was last synced, or written back by the kernel.
+
+Changes of folders and writes in place always survive, so a real power cut can lose more than this one.
+"""
+import asyncio
+import contextlib
+import os
+import stat
+from collections.abc import Iterator
+from pathlib import Path
+
+SOCKET = Path("/run/syncs")  # native/preload_files.c reports each sync here, and waits until it is noted
+WRITEBACK_S = 30
+synced_lengths: dict[tuple[int, int], int] = {}  # by device and inode
+
+
+def mark_synced(path: Path) -> None:
+    """Stands for the fsync() of a program that the harness plays."""
+    about = path.stat()
+    synced_lengths[about.st_dev, about.st_ino] = about.st_size
+
+
+class PageCache:
+    def __init__(self, folders: list[Path]) -> None:
+        """It does nothing until run() is called."""
+        self.folders = folders
+        self.is_running = False
+
+    def list_files(self) -> Iterator[tuple[Path, os.stat_result]]:
+        for folder, _, names in (found for top in self.folders if self.is_running for found in os.walk(top)):
+            for path in (Path(folder, name) for name in names):
+                with contextlib.suppress(FileNotFoundError):
+                    if stat.S_ISREG((about := path.lstat()).st_mode):
+                        yield path, about
+
+    def write_back(self, device: int = 0) -> None:
+        """Syncs all files of a file system, or with 0 of all."""
+        synced_lengths.update({(about.st_dev, about.st_ino): about.st_size for _, about in self.list_files() if device in (0, about.st_dev)})
+
+    async def take_report(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        with contextlib.closing(writer), contextlib.suppress(ValueError, ConnectionError):  # the process can be killed at any moment
+            device, inode, length = map(int, (await reader.readline()).split())
+            if inode:
+                synced_lengths[device, inode] = length
+            else:
+                self.write_back(device)
+
+    async def run(self) -> None:
+        self.server = await asyncio.start_unix_server(self.take_report, SOCKET)
+        SOCKET.chmod(0o777)
+        self.is_running = True
+        while True:
+            self.write_back()
+            await asyncio.sleep(WRITEBACK_S)
+
+    def cut_power(self) -> list[Path]:
+        """Returns the files that have lost something."""
+        lengths = {path: length for path, about in self.list_files() if about.st_size > (length := synced_lengths.get((about.st_dev, about.st_ino), 0))}
+        for path, length in lengths.items():
+            os.truncate(path, length)
+        return list(lengths)
