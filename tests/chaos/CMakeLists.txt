@@ -1,13 +1,18 @@
 # The chaos test: see README.md.
 
-add_library(chaos_preload MODULE native/preload_time.c native/preload_files.c native/preload_hosts.c)
+add_library(chaos_preload MODULE native/preload_time.c native/preload_files.c native/preload_hosts.c native/preload_moments.c)
 add_library(chaos_driver MODULE native/driver.c)
 add_executable(chaos_puppet native/puppet.c)
 foreach(target IN ITEMS chaos_preload chaos_driver chaos_puppet)
     stagger_compiled(${target} "${CMAKE_DL_LIBS}")
 endforeach()
+add_custom_target(chaos_tools) # all that `sh tests/run.sh seeds` needs
+add_dependencies(chaos_tools stagger chaos_preload chaos_driver chaos_puppet)
 
+stagger_pytest(test_chaos_campaign unit 120 test_campaign.py)
+stagger_pytest(test_chaos_comparisons unit 120 test_comparisons.py)
 stagger_script(chaos_few run 600)
 stagger_script(chaos_calm long 900)
-stagger_script(chaos_all long 10800)
+stagger_script(chaos_kills long 900)
+stagger_script(chaos_as_released long 1800)
 stagger_script(chaos_released long 1800)

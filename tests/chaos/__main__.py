@@ -12,7 +12,9 @@ import tempfile
 import time
 from pathlib import Path
 
+from .calm import CALM_STORIES
 from .campaign import play_campaign
+from .comparisons import CHECKS, LAST_RELEASE, make_kill_series, make_release_series
 from .expected import EXPECTED, Listed, parse_expected
 from .judge import INVARIANTS
 from .ledger import list_harness_sources, name_ledger
@@ -29,7 +31,7 @@ SKIP = 77
 ALL_SEEDS = "1-2600"
 FAULTY_RELEASE = "71fa521"
 DEFAULT_BUILD = SOURCE / "build/dev"
-RULES = tuple(INVARIANTS)  # all that a story can violate
+RULES = (*INVARIANTS, *CHECKS)  # all that a story can violate
 
 
 def parse_seeds(text: str) -> list[int]:
@@ -53,8 +55,13 @@ def parse_options() -> argparse.Namespace:
     stories.add_argument("--seeds", type=parse_seeds, help="such as 7, 1-2000 or 3,5,10-20")
     stories.add_argument("--story", help="one story as JSON, as a failure prints it")
     stories.add_argument("--calm", action="store_true", help="an hour without accidents, which pages no one, for each driver and chain")
-    stories.add_argument("--all", action="store_true", help=f"the seeds {ALL_SEEDS}")
-    parser.add_argument("--resume", action="store_true", help="remember each result, and skip what this program and harness have played so")
+    stories.add_argument("--kills", nargs="?", const="*", metavar="PATTERN",
+                         help="calm stories, each with a kill of the agent at one moment; such as 'patch-*' or 'plan-docker:start:node:1'")
+    stories.add_argument("--as-released", nargs="?", const="*", metavar="PATTERN",
+                         help=f"calm stories on drawn hosts, compared with the last release, {LAST_RELEASE}; such as 'patch-*' or 'plan-docker@3'")
+    stories.add_argument("--all", action="store_true", help=f"the seeds {ALL_SEEDS}, --kills and --as-released")
+    parser.add_argument("--sample", type=int, metavar="N", help="play only so many stories of --kills or --as-released, always the same")
+    parser.add_argument("--resume", action="store_true", help="remember each result, and skip the stories that are remembered for this program and harness")
     parser.add_argument("--build", type=Path, default=DEFAULT_BUILD, help="a built tree; default build/dev")
     program = parser.add_mutually_exclusive_group()
     program.add_argument("--program", type=Path, help="the stagger that is judged; default that of the build")
@@ -70,7 +77,12 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--log", action="store_true", help="print all that happens in each story")
     parser.add_argument("--logs", type=Path, metavar="DIR", help="write the log of each failing story into this folder")
     parser.add_argument("--keep", type=Path, metavar="DIR", help="copy the host's files into this folder when the story ends")
-    return parser.parse_args()
+    options = parser.parse_args()
+    if options.sample is not None and not (options.sample > 0 and (options.kills or options.as_released)):
+        parser.error("--sample takes a number above 0, and needs --kills or --as-released")
+    if options.jobs < 1:
+        parser.error("--jobs takes a number above 0")
+    return options
 
 
 class Printer:
@@ -127,8 +139,15 @@ class Printer:
 
 
 def list_series(options: argparse.Namespace, runner: Runner) -> list[Series]:
+    def build_release() -> Runner:
+        return runner.replace_program(build_released(options.build.resolve(), LAST_RELEASE))
+
     if options.all:
-        return [make_seed_series(runner, parse_seeds(ALL_SEEDS))]
+        return [make_seed_series(runner, parse_seeds(ALL_SEEDS)), make_kill_series(runner), make_release_series(runner, build_release())]
+    if options.kills is not None:
+        return [make_kill_series(runner, options.kills, options.sample)]
+    if options.as_released is not None:
+        return [make_release_series(runner, build_release(), options.as_released, options.sample)]
     if options.seeds:
         return [make_seed_series(runner, options.seeds)]
     if options.calm:
@@ -159,6 +178,8 @@ def run_stories(options: argparse.Namespace, scratch: Path) -> int:
     runner = Runner(build, program, options.devnet or build / "stagger", options.jobs, scratch, options.keep)
     ledger = find_ledger(options, runner) if options.resume else None
     all_series = list_series(options, runner)
+    if not any(series.stories for series in all_series):
+        sys.exit(f"no story has such a name; the names begin with one of {', '.join(CALM_STORIES)}")
     printer = Printer(options, all_series, report)
     play_campaign(all_series, report, Progress(sys.stderr), ledger, printer.print_result)
     print(f"\n{report.format_totals()}; this run has taken {time.monotonic() - began:.0f} s")

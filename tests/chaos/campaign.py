@@ -30,6 +30,8 @@ def play_campaign(all_series: list[Series], report: Report, progress: Progress, 
     """A story in which the harness has failed is not remembered, since the interruption itself can be the cause."""
     for summary in recall_summaries(all_series, ledger):
         report.add(summary)
+        for line in report.format_findings(summary):
+            print(line)
     if report.summaries:
         print(f"{len(report.summaries)} stories were played earlier; to play them again, remove {ledger}", flush=True)
     progress.begin(sum(len(series.stories) for series in all_series), len(report.summaries), sum(map(report.has_failed, report.summaries.values())))

@@ -7,6 +7,7 @@ FOREVER = float("inf")
 FORCED_STOP_S = 3  # between `reboot --now` and the signal to the node
 HALTING_NODES = (4, 5, 6)  # the other validators that are killed to halt the chain
 SigningState = tuple[int, int, int]  # height, round, step
+EndState = dict[str, list[str]]  # facts by aspect: end_state.py
 MISSING_STATE: SigningState = (-1, 0, 0)
 FIRST_CHAIN = "0" * 64  # as the devnet names its chains
 
@@ -204,6 +205,8 @@ class History:
     losses: list[Loss] = field(default_factory=list)
     events: list[tuple[float, Event]] = field(default_factory=list)
     pages: list[tuple[float, str]] = field(default_factory=list)  # the urgent messages that the pager of a calm story has got
+    moments: list[str] = field(default_factory=list)  # at which the agent could have been killed: moments.py
+    end_state: EndState = field(default_factory=dict)
     lines: list[tuple[float, str, str]] = field(default_factory=list)  # time, who, text: the log of the whole story
 
     def count_events(self, since: float, until: float, *kinds: Event) -> int:

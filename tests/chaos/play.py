@@ -9,6 +9,7 @@ import traceback
 from dataclasses import dataclass
 from typing import Any
 
+from .end_state import read_end_state
 from .ending import bring_validator_back
 from .history import History
 from .host.host import Host, wait_until
@@ -109,6 +110,7 @@ async def tell_story(story: Story, host: Host) -> None:
     host.history.recovered = await bring_validator_back(host)
     await host.agent.ask_status()
     host.take_inventory()
+    host.history.end_state = read_end_state(host)
 
 
 async def run_story(story: Story, clock: Clock, recorder: Recorder) -> None:

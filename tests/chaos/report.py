@@ -7,7 +7,7 @@ from .expected import Listed
 from .judge import DESIGNED
 from .runner import Result
 from .summary import Finding, Summary
-from .tally import format_table
+from .tally import format_comparisons, format_table
 
 REPEATS = 5
 Failures = dict[tuple[str, str], list[str]]  # the names of the stories, by invariant and kind
@@ -80,7 +80,7 @@ class Report:
         for summary in (summary for summary in summaries if not summary.error):
             reached.setdefault((summary.driver, summary.chain), Counter()).update(summary.reached)
         story_s, processor_s = sum(summary.story_s for summary in summaries), sum(summary.processor_s for summary in summaries)
-        return (f"{format_table(reached)}\n\n{count} stories; on average {story_s / count / 60:.0f} minutes of a story in "
+        return (f"{format_table(reached)}\n\n{format_comparisons(sum(reached.values(), Counter()))}{count} stories; on average {story_s / count / 60:.0f} minutes of a story in "
                 f"{processor_s / count:.1f} s of processor time; {sum(summary.lag_s > 0 for summary in summaries)} with lag")
 
     def format_verdict(self) -> str:

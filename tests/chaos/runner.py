@@ -1,4 +1,5 @@
 """Runs stories in sandboxes, one on each processor at a time, and judges them."""
+import copy
 import hashlib
 import os
 import select
@@ -72,6 +73,12 @@ class Runner:
         self.files = {inside: Path(shutil.copy(source, scratch / Path(inside).name)) for inside, source in sources.items()}
         devnet_sources = sorted(file for folder in ("sim/devnet", "sim/model") for file in (SOURCE / folder).rglob("*.*"))
         self.devnet_digest = hashlib.sha256(b"".join(file.read_bytes() for file in devnet_sources)).hexdigest()
+
+    def replace_program(self, program: Path) -> "Runner":
+        """Returns a runner for a different program, which keeps no files."""
+        other = copy.copy(self)
+        other.files, other.keep = self.files | {STAGGER: program}, None
+        return other
 
     def find_template(self, chain_name: str) -> Path:
         """Returns a devnet that is old enough for turns. It is kept until the devnet's sources or the chain's options change."""

@@ -17,6 +17,7 @@ from .host.full_disk import fill_disk_for
 from .host.host import Host, wait_until
 from .host.node import APP_SETTINGS
 from .machine.processes import Output, send_signal
+from .moments import kill_agent_at
 from .network import UPGRADE_NAME
 from .spare import let_spare_sign
 
@@ -241,6 +242,19 @@ async def insist(host: Host, line: str) -> None:
         await asyncio.sleep(5)
 
 
+async def insist_on_version(host: Host, version: Drawn) -> None:
+    await insist(host, f"stagger reboot --to {host.stage(host.create_version(version))} --expected 2m")
+
+
+async def insist_on_maintenance(host: Host, seconds: float) -> None:
+    await insist(host, "stagger pause --reason work --expected 3m --wait")
+    if host.history.commands[-1].status == 0 and await host.stop_node_by_hand():
+        host.recorder.note(Event.NODE_STOPPED_FOR_MAINTENANCE)
+        await asyncio.sleep(seconds)
+        await host.start_node_by_hand()
+        await insist(host, "stagger unpause --wait")
+
+
 async def agree_on_height(host: Host, version: Drawn, blocks: int, prepared: bool, halt_s: float) -> None:
     """Without a halt the chain continues at once, so every block after the height is there to be executed."""
     host.network.upgrade_height, host.network.upgrade_halt_s = host.network.height + blocks, halt_s
@@ -309,5 +323,8 @@ STEPS = {
     "migrate the chain": StepKind(migrate_chain, 0, {"seconds": (600,)}),
     "let a spare sign": StepKind(let_spare_sign, 0, {"cause": ("crash", "maintenance"), "seconds": (240, 130, 500), "restarts": (False, True)}),
     "fill the disk": StepKind(fill_disk_for, 0, {"seconds": (20, 90, 300)}),
+    "insist on a version": StepKind(insist_on_version, 0, draws_version=True),
+    "insist on a maintenance": StepKind(insist_on_maintenance, 0, {"seconds": (20,)}),
+    "kill the agent at": StepKind(kill_agent_at, 0, {"moment": ("",)}),
     "do nothing": StepKind(let_time_pass, 0),
 }

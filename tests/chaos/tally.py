@@ -36,3 +36,10 @@ def format_table(reached: dict[tuple[str, str], Counter[str]]) -> str:
     rows: list[tuple[str, ...]] = [("driver", "chain", *COLUMNS)]
     rows += [(*key, *(str(counts[column]) for column in COLUMNS)) for key, counts in sorted(reached.items())]
     return "\n".join(f"{row[0]:9}{row[1]:8}" + "".join(f"{cell:>10}" for cell in row[2:]) for row in rows) + "\n" + LEGEND
+
+
+def format_comparisons(reached: Counter[str]) -> str:
+    """Returns a line for each check of comparisons.py that has run, since a story without its kill or without a precedent proves nothing."""
+    lines = {"moments": f"the agent was killed at {reached['moments that came']} of {reached['moments']} moments\n",
+             "hosts": f"the last release has completed its story on {reached['hosts that the release completes']} of {reached['hosts']} hosts\n"}
+    return "".join(line for key, line in lines.items() if reached[key])

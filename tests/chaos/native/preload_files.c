@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "tests/chaos/native/clock.h"
+#include "tests/chaos/native/preload_moments.h"
 
 #define PROGRAM_UNDER_TEST "/usr/local/bin/stagger"
 #define DISKS "/srv/"             /* the node's home and all its other disks are below it */
@@ -208,6 +209,19 @@ static bool link_starts_with(const char *link, const char *start)
            strncmp(target, start, strlen(start)) == 0;
 }
 
+static bool has_entry(int folder, const char *path)
+{
+    struct stat about;
+    return fstatat(folder, path, &about, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+/* Returns whether the harness wants to hear of this process's changes. */
+static bool is_watched(void)
+{
+    return story_clock && moments_are_recorded() &&
+           link_starts_with("/proc/self/exe", PROGRAM_UNDER_TEST);
+}
+
 static void count_change(int folder, const char *path)
 {
     char link[64];
@@ -225,6 +239,8 @@ int renameat2(int from_folder, const char *from, int to_folder, const char *to, 
 {
     FIND_REAL(renameat2);
     count_change(to_folder, to);
+    if (is_watched() && has_entry(from_folder, from))
+        moments_announce_change("rename", to_folder, to);
     return real(from_folder, from, to_folder, to, flags);
 }
 
@@ -242,6 +258,8 @@ int unlinkat(int folder, const char *path, int flags)
 {
     FIND_REAL(unlinkat);
     count_change(folder, path);
+    if (is_watched() && has_entry(folder, path))
+        moments_announce_change("remove", folder, path);
     return real(folder, path, flags);
 }
 
@@ -259,6 +277,8 @@ int mkdirat(int folder, const char *path, mode_t mode)
 {
     FIND_REAL(mkdirat);
     count_change(folder, path);
+    if (is_watched() && !has_entry(folder, path))
+        moments_announce_change("mkdir", folder, path);
     return real(folder, path, mode);
 }
 
@@ -271,6 +291,8 @@ int linkat(int from_folder, const char *from, int to_folder, const char *to, int
 {
     FIND_REAL(linkat);
     count_change(to_folder, to);
+    if (is_watched())
+        moments_announce_change("link", to_folder, to);
     return real(from_folder, from, to_folder, to, flags);
 }
 
@@ -278,10 +300,21 @@ int symlinkat(const char *target, int folder, const char *path)
 {
     FIND_REAL(symlinkat);
     count_change(folder, path);
+    if (is_watched())
+        moments_announce_change("symlink", folder, path);
     return real(target, folder, path);
 }
 
 int symlink(const char *target, const char *path)
 {
     return symlinkat(target, AT_FDCWD, path);
+}
+
+/* The journal grows in place, and each of its records ends with this call. */
+int fdatasync(int file)
+{
+    FIND_REAL(fdatasync);
+    if (is_watched())
+        moments_announce_change("sync", file, "");
+    return real(file);
 }

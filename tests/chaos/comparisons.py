@@ -1,0 +1,128 @@
+"""Two checks that need no invariant. Each compares two runs of a calm story (calm.py).
+
+    same-end      it ends in the same state if the agent is killed at any one moment
+    as-released   if the last release completes it on some host, the program under test completes it there too
+"""
+import hashlib
+import zlib
+from collections import Counter
+from collections.abc import Iterator
+from fnmatch import fnmatchcase
+from functools import partial
+
+from .calm import CALM_STORIES
+from .end_state import list_last_tries
+from .history import EndState, Event, History
+from .judge import Violation
+from .runner import Result, Runner
+from .series import Played, Series, Stories, play_stories
+
+SAME_END, AS_RELEASED = CHECKS = ("same-end", "as-released")
+LAST_RELEASE = "8ba1b9e"
+HOSTS_PER_STORY = 10
+BATCH_PER_JOB = 8  # stories whose runs with the release are kept in memory
+
+
+def list_histories(result: Result) -> list[History]:
+    return [result.history]
+
+
+def add_violation(result: Result, check: str, kind: str, detail: str) -> None:
+    result.violations.setdefault((check, kind), Violation(list_histories(result)[0].ended_at, kind, detail))
+
+
+def list_shortfalls(history: History) -> Iterator[str]:
+    """Yields the reasons why a host has not completed its calm story."""
+    end = history.end_state
+    newest = max((version for version in history.versions.values() if version.works), key=lambda version: version.rank)
+    tried = {run.version.name for run in history.runs}
+    yield from (f"`{command.line}` exits with {command.status}" for command in list_last_tries(history) if command.status != 0)
+    yield from (f"{name} was never started" for name in history.versions if name not in tried)
+    if f"{newest.name} runs" not in end["versions"]:
+        yield f"{newest.name} does not run"
+    if end["signing"] != ["signs"]:
+        yield "the validator does not sign"
+    if history.statuses[-1].answer.get("errand") not in ("none", None):
+        yield "a request is still active"
+    yield from (f"the operator had to help: {help}" for help in end["help"])
+
+
+def format_shortfalls(result: Result) -> str:
+    return "; ".join(text for history in list_histories(result) for text in list_shortfalls(history))
+
+
+def list_differences(undisturbed: EndState, killed: EndState) -> Iterator[tuple[str, str]]:
+    """Yields each aspect in which the two differ, with the facts that the kill has added (+) and removed (-)."""
+    for aspect, facts in undisturbed.items():
+        before, after = Counter(facts), Counter(killed[aspect])
+        if before != after:
+            yield aspect, "; ".join([*(f"+ {fact}" for fact in after - before), *(f"- {fact}" for fact in before - after)])
+
+
+def choose_names(stories: Stories, pattern: str, sample: int | None) -> Stories:
+    """The sample is drawn by the names' hashes, so a change of the program that adds a moment leaves the rest of it as it was."""
+    names = [name for name in stories if fnmatchcase(name, pattern)]
+    chosen = set(sorted(names, key=lambda name: hashlib.sha256(name.encode()).digest())[:sample])
+    return {name: stories[name] for name in names if name in chosen}
+
+
+# --- same-end ---
+
+def judge_kill(undisturbed: Result, result: Result, has_kill: bool) -> None:
+    if not has_kill and (shortfalls := format_shortfalls(result)):
+        add_violation(result, SAME_END, "the story is not completed even without a kill", shortfalls)
+    for before, after in zip(list_histories(undisturbed), list_histories(result), strict=True):
+        for aspect, difference in list_differences(before.end_state, after.end_state):
+            add_violation(result, SAME_END, f"the end differs in its {aspect}", difference)
+    if has_kill:
+        came = any(history.count_events(0, history.ended_at, Event.KILLED_AT_WORK) for history in list_histories(result))
+        result.reached.update({"moments": 1, "moments that came": int(came)})
+
+
+def play_kills(runner: Runner, undisturbed: dict[str, Result], stories: Stories) -> Played:
+    for name, result in play_stories(runner, stories):
+        calm, _, moment = name.partition(":")
+        result.error = result.error or undisturbed[calm].error
+        if not result.error:
+            judge_kill(undisturbed[calm], result, has_kill=bool(moment))
+        yield name, result
+
+
+def make_kill_series(runner: Runner, pattern: str = "*", sample: int | None = None) -> Series:
+    """Plays the calm stories at once, to learn their moments and ends. Each is also in the series without a kill, under its own name."""
+    wanted = {name: calm.add_kill("") for name, calm in CALM_STORIES.items() if fnmatchcase(name, pattern.partition(":")[0])}
+    print(f"finding the moments of {len(wanted)} calm stories", flush=True)
+    undisturbed = dict(play_stories(runner, wanted))
+    kills = {f"{name}:{moment}": CALM_STORIES[name].add_kill(moment)
+             for name in wanted for history in list_histories(undisturbed[name]) for moment in history.moments}
+    unfit = {name: story for name, story in wanted.items() if undisturbed[name].error or format_shortfalls(undisturbed[name])}
+    return Series(unfit | choose_names(wanted | kills, pattern, sample), partial(play_kills, runner, undisturbed), "--kills")
+
+
+# --- as-released ---
+
+def judge_against_release(released: Result, result: Result) -> None:
+    is_completed = not format_shortfalls(released)
+    result.reached.update({"hosts": 1, "hosts that the release completes": int(is_completed)})
+    if is_completed and (shortfalls := format_shortfalls(result)):
+        add_violation(result, AS_RELEASED, "the last release completes the story, and this program does not", shortfalls)
+
+
+def play_with_both(runner: Runner, release: Runner, stories: Stories) -> Played:
+    names, size = list(stories), BATCH_PER_JOB * runner.jobs
+    for first in range(0, len(names), size):
+        batch = {name: stories[name] for name in names[first:first + size]}
+        released = dict(play_stories(release, batch))
+        for name, result in play_stories(runner, batch):
+            if released[name].error:
+                result.error = f"with the last release: {released[name].error}"
+            if not result.error:
+                judge_against_release(released[name], result)
+            yield name, result
+
+
+def make_release_series(runner: Runner, release: Runner, pattern: str = "*", sample: int | None = None) -> Series:
+    """Each host is drawn from the story's name, so a new calm story leaves the others' hosts as they were."""
+    names = {f"{name}@{number}": calm for name, calm in CALM_STORIES.items() for number in range(1, HOSTS_PER_STORY + 1)}
+    stories = {name: calm.draw_host(zlib.crc32(name.encode())) for name, calm in names.items()}
+    return Series(choose_names(stories, pattern, sample), partial(play_with_both, runner, release), "--as-released")
