@@ -7,6 +7,7 @@
 #                               rules, four agents in real time, the package, and all units under sanitizers
 #     sh tests/run.sh long      networks of processes in real time, fleets under kills, long searches, commands under
 #                               sanitizers; two hours
+#     sh tests/run.sh seeds     all stories of the chaos test, which takes hours; it continues where it was stopped
 #     sh tests/run.sh real      real nodes and programs: sekaid, simd, CometBFT, cosmovisor, dockerd, serf; those that are
 #                               missing are built first, which needs Go (tests/real/README.md)
 #
@@ -19,9 +20,10 @@ case "${1-}" in
 "") options="" target=first builds=dev runs=first ;;
 more) options=--lints target=all builds="dev san" runs="gate unit" ;;
 long) options=--real target=all builds="dev san" runs="long san" ;;
+seeds) options="" target=chaos_tools builds=dev runs="" ;;
 real) options=--real target=all builds=dev runs=real ;;
 *)
-    echo "usage: sh tests/run.sh [more|long|real]" >&2
+    echo "usage: sh tests/run.sh [more|long|seeds|real]" >&2
     exit 1
     ;;
 esac
@@ -47,6 +49,7 @@ for preset in $builds; do
     cmake --build --preset "$preset" --target "$target"
 done
 [ -z "${packaging-}" ] || wait "$packaging"
+[ "${1-}" != seeds ] || exec python3 -B -m tests.chaos --all --resume --logs build/dev/chaos/logs
 for preset in $runs; do
     case "$preset" in
     first | unit) jobs=$(($(nproc) + 2)) ;; # two units wait for a minute
