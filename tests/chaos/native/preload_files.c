@@ -176,11 +176,6 @@ int fsync(int file)
     return real(file);
 }
 
-int fdatasync(int file)
-{
-    return fsync(file);
-}
-
 int syncfs(int file)
 {
     FIND_REAL(syncfs);
@@ -313,8 +308,7 @@ int symlink(const char *target, const char *path)
 /* The journal grows in place, and each of its records ends with this call. */
 int fdatasync(int file)
 {
-    FIND_REAL(fdatasync);
     if (is_watched())
         moments_announce_change("sync", file, "");
-    return real(file);
+    return fsync(file);
 }
