@@ -7,6 +7,7 @@ from .story import HOST_DIMENSIONS, Story, draw_general_story
 
 ALL_CHAINS = ("kira", "dcl", "cosmos", "dcl-idle")
 HEIGHT_CHAINS = ("dcl", "cosmos")
+REST_S = 300  # that a story lasts at least, so that an agent that was killed has come to rest at its end
 
 
 @dataclass(frozen=True)
@@ -23,8 +24,8 @@ class CalmStory:
         return Story(draw_general_story(seed).host | self.story.host | chain, self.story.steps)
 
 
-def plan_step(name: str, **arguments: object) -> dict[str, Any]:
-    return {"do": name, "after": "time", "wait": 0, **arguments}
+def plan_step(name: str, wait: int = 0, **arguments: object) -> dict[str, Any]:
+    return {"do": name, "after": "time", "wait": wait, **arguments}
 
 
 def list_stories_of_one_host() -> dict[str, CalmStory]:
@@ -42,7 +43,7 @@ def list_stories_of_one_host() -> dict[str, CalmStory]:
     for row, (name, (step, chains)) in enumerate(work.items()):
         for column, driver in enumerate(HOST_DIMENSIONS["driver"]):
             host = {"chain": chains[(row + column) % len(chains)], "driver": driver} | ({"sdk": "0.47"} if name == "agreed" else {})
-            stories[f"{name}-{driver}"] = CalmStory(Story(host, [step]), chains)
+            stories[f"{name}-{driver}"] = CalmStory(Story(host, [step, plan_step("do nothing", REST_S)]), chains)
     return stories
 
 

@@ -60,8 +60,8 @@ def list_differences(undisturbed: EndState, killed: EndState) -> Iterator[tuple[
 
 
 def choose_names(stories: Stories, pattern: str, sample: int | None) -> Stories:
-    """The sample is drawn by the names' hashes, so a change of the program that adds a moment leaves the rest of it as it was."""
-    names = [name for name in stories if fnmatchcase(name, pattern)]
+    """Commas separate patterns. The sample is drawn by the names' hashes, so a new moment leaves the rest of it as it was."""
+    names = [name for name in stories if any(fnmatchcase(name, part) for part in pattern.split(","))]
     chosen = set(sorted(names, key=lambda name: hashlib.sha256(name.encode()).digest())[:sample])
     return {name: stories[name] for name in names if name in chosen}
 
@@ -90,7 +90,8 @@ def play_kills(runner: Runner, undisturbed: dict[str, Result], stories: Stories)
 
 def make_kill_series(runner: Runner, pattern: str = "*", sample: int | None = None) -> Series:
     """Plays the calm stories at once, to learn their moments and ends. Each is also in the series without a kill, under its own name."""
-    wanted = {name: calm.add_kill("") for name, calm in CALM_STORIES.items() if fnmatchcase(name, pattern.partition(":")[0])}
+    beginnings = ",".join(part.partition(":")[0] for part in pattern.split(","))
+    wanted = choose_names({name: calm.add_kill("") for name, calm in CALM_STORIES.items()}, beginnings, None)
     print(f"finding the moments of {len(wanted)} calm stories", flush=True)
     undisturbed = dict(play_stories(runner, wanted))
     kills = {f"{name}:{moment}": CALM_STORIES[name].add_kill(moment)

@@ -1,6 +1,7 @@
 """Describes how a host has ended, in terms that do not depend on when things happened, so that two runs of a story can be compared."""
 import hashlib
 import os
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -13,14 +14,17 @@ from .host.host import Host
 from .moments import mask_name
 
 GENESIS = HOME / "config/genesis.json"
-TABLE_ENDINGS = (".ldb", ".wasm")  # each start of the node adds one
-RESTART_FILES = ("was-validator", "concerns")  # each start of the agent can remove the first, and make a concern for the second
+# These files can come or go without saying anything about the end.
+IGNORED_FILES = re.compile(r""".*\.(ldb|wasm)                             # each start of the node adds a table
+                               | was-validator | concerns | journalctl\.log  # any restart of the agent can remove or create them
+                               | \.draft-\w+                                 # node/base/file.h allows a kill to leave one, which no one reads
+                            """, re.VERBOSE)
 HELP = (Event.NODE_STOPPED_BY_HAND, Event.DATA_REPLACED_BY_HAND, Event.BINARY_CHANGED_BY_HAND, Event.ROOM_MADE)
 
 
 def list_paths(*tops: Path) -> Iterator[str]:
     for folder, folders, files in (entry for top in tops for entry in os.walk(top)):
-        for path in (Path(folder, name) for name in folders + files if not name.endswith(TABLE_ENDINGS) and name not in RESTART_FILES):
+        for path in (Path(folder, name) for name in folders + files if not IGNORED_FILES.fullmatch(name)):
             yield mask_name(f"{path} -> {path.readlink()}" if path.is_symlink() else str(path))
 
 
@@ -47,7 +51,9 @@ def list_last_tries(history: History) -> list[Command]:
 
 def list_outcomes(history: History) -> Iterator[str]:
     """Yields how each command has ended, and what status says about the requests."""
-    yield from (f"`{command.line}` exits with {command.status}" for command in list_last_tries(history))
+    for command in list_last_tries(history):
+        line = re.sub(r"--height \d+", "--height H", command.line)  # a story does not always begin at the same block
+        yield f"`{line}` exits with {command.status}"
     status = history.statuses[-1].answer
     yield from (f"{key}: {status.get(key)}" for key in ("errand", "gave_up", "held"))
     yield from (f"{key}: {'in progress' if status.get(key) else 'none'}" for key in ("trial", "upgrade"))

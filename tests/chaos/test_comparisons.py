@@ -64,6 +64,9 @@ class TestKills:
         name = "plan-systemd:start:node:1"
         assert make_kill_series(FakeRunner(), name).stories == {name: make_kill_series(FakeRunner()).stories[name]}
 
+    def test_commas_separate_patterns(self):
+        assert list(make_kill_series(FakeRunner(), "patch-docker:start:*,plan-docker").stories) == ["plan-docker", "patch-docker:start:node:1"]
+
     def test_a_larger_sample_contains_the_smaller(self):
         small, large = (set(make_kill_series(FakeRunner(), sample=size).stories) for size in (5, 9))
         assert (len(small), len(large), small < large) == (5, 9, True)
