@@ -3,8 +3,8 @@
 #     stagger_test(NAME SOURCES test_view.c oracle.c LIBS stagger_coord [LABEL unit] [TIMEOUT 300])
 #     stagger_fuzz(NAME SOURCES fuzz_genesis.c LIBS stagger_proto)
 #     stagger_bench(NAME SOURCES speed.c LIBS stagger_sim)
-#     stagger_pytest(NAME LABEL TIMEOUT test_docs.py [EXCEPT FirstAgent] [TOOLS feed_tool])
-#     stagger_script(NAME LABEL TIMEOUT [TOOLS feed_tool])
+#     stagger_pytest(NAME LABEL TIMEOUT test_docs.py [EXCEPT FirstAgent] [TOOLS feed_tool] [ON_CLOCK])
+#     stagger_script(NAME LABEL TIMEOUT [TOOLS feed_tool] [ON_CLOCK])
 #
 # A test finds the tree in the macro STAGGER_SOURCE_DIR and in its environment, beside STAGGER, the
 # path of the executable. Data beside the repository lies in $STAGGER_SHARED, by default in
@@ -100,9 +100,10 @@ endfunction()
 #     EXCEPT          classes
 #     TOOLS           programs of this build; the path of feed_tool is passed as $FEED_TOOL
 #     ENV             more variables
+#     ON_CLOCK        pytest and all that it starts run on the virtual clock: support/on_clock.py
 #     PROPERTIES      those of ctest. COST is in seconds: a test that takes long starts early
 function(stagger_pytest name label timeout file)
-    cmake_parse_arguments(PARSE_ARGV 4 arg "" "" "ONLY;EXCEPT;TOOLS;ENV;PROPERTIES")
+    cmake_parse_arguments(PARSE_ARGV 4 arg "ON_CLOCK" "" "ONLY;EXCEPT;TOOLS;ENV;PROPERTIES")
     set(path "${CMAKE_CURRENT_SOURCE_DIR}/${file}")
     cmake_path(RELATIVE_PATH path BASE_DIRECTORY "${PROJECT_SOURCE_DIR}" OUTPUT_VARIABLE node_id)
     list(TRANSFORM arg_ONLY PREPEND "${path}::")
@@ -110,7 +111,11 @@ function(stagger_pytest name label timeout file)
     if(NOT arg_ONLY)
         set(arg_ONLY "${path}")
     endif()
-    stagger_command(${name} ${label} ${timeout} "${test_python}" -B -m pytest ${arg_ONLY} ${arg_EXCEPT} --skip-status=77)
+    set(python "${test_python}" -B)
+    if(arg_ON_CLOCK)
+        list(APPEND python -m tests.support.on_clock ${python})
+    endif()
+    stagger_command(${name} ${label} ${timeout} ${python} -m pytest ${arg_ONLY} ${arg_EXCEPT} --skip-status=77)
     foreach(tool IN LISTS arg_TOOLS)
         if(TARGET ${tool})
             string(TOUPPER ${tool} variable)

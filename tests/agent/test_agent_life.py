@@ -210,7 +210,8 @@ class Life(unittest.TestCase):
             self.agent.signal(signal.SIGHUP)
             if status["errand"] == "none" and status["state"] in ("IDLE", "DONE"):
                 break
-            self.agent.until(lambda s, last=status["state"]: s["state"] != last or s["errand"] == "none", "it goes on")
+            self.agent.until(lambda s, last=status["state"]: s["state"] != last or (s["errand"] == "none" and last in ("IDLE", "DONE")),
+                             "it goes on")
         self.assertGreaterEqual(len(states), 4, states)
         self.finishes(version)
         self.agent.write(chain__others=None)

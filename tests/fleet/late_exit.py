@@ -17,7 +17,7 @@ class ExitsHost(Host):
         super().make_binary(folder, version)
         if version == VERSION:
             path = folder / "node"
-            path.write_text(path.read_text().replace("exec ", f"exec timeout --foreground -s KILL {LIVES_S} "))
+            path.write_text(path.read_text().replace("exec ", f"(sleep {LIVES_S}; kill -9 $$) &\nexec "))
 
 
 class ExitsFleet(Fleet):

@@ -2,6 +2,8 @@
 commands that are shown until the validator signs again. The rules are in world.py.
 
     STAGGER=build/dev/stagger python3 -m tests.runbook.play [--jobs N] [SCENE|care|network|upgrade|validator ...]       by default all
+
+Each of several scenes gets a virtual clock of its own (tests/support/on_clock.py). A single one is played on the clock of this process.
 """
 from __future__ import annotations
 
@@ -20,7 +22,14 @@ from tests.runbook import (  # noqa: F401 (they fill SCENES)
     scenes_upgrade,
     scenes_validator,
 )
-from tests.runbook.world import SCENES, BadAdvice, Scene, World, format_repeat_command
+from tests.runbook.world import (
+    SCENES,
+    BadAdvice,
+    Scene,
+    World,
+    format_repeat_command,
+    list_python_arguments,
+)
 from tests.support.net import SKIP, need_stagger
 
 
@@ -42,8 +51,8 @@ def play_scene(it: Scene) -> int:
 
 def play_in_subprocess(name: str) -> int:
     """Plays a scene in a separate process, prints its output in one piece, and returns its exit status."""
-    done = subprocess.run([sys.executable, "-B", __file__, name], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                          text=True, start_new_session=True, check=False)
+    done = subprocess.run([sys.executable, "-B", *list_python_arguments(name)], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True, start_new_session=True, check=False)
     print(done.stdout, flush=True)
     return done.returncode
 

@@ -70,7 +70,7 @@ def other_node_gone(world: World) -> Acts:
     return {"a node of chain.others": lambda: net.node("start", 1)}
 
 
-@scene("check_host_clock", "this host's clock is")
+@scene("check_host_clock", "this host's clock is", in_real_time=True)
 def clock_off(world: World) -> None:
     """This host's clock is slow, and nothing sets it."""
     if not FAKETIME:

@@ -117,14 +117,14 @@ def make_neighbour_overdue(world: World, later: Callable[[], None]) -> None:
     later()
 
 
-@scene("report_overdue_validator", "is overdue from its turn", informs=True)
+@scene("report_overdue_validator", "is overdue from its turn", informs=True, in_real_time=True)
 def overdue(world: World) -> None:
     later = start_devnet_with_clock(world)
     world.ready()
     make_neighbour_overdue(world, later)
 
 
-@scene("check_validator_count", "REASON_FROZEN", "stagger unfreeze")
+@scene("check_validator_count", "REASON_FROZEN", "stagger unfreeze", in_real_time=True)
 def frozen(world: World) -> None:
     """One overdue validator is enough to freeze turns, by this operator's limit."""
     later = start_devnet_with_clock(world)

@@ -181,7 +181,7 @@ def upgrade_only_the_others(world: World, mode: str) -> None:
         world.by_hand(number, GOOD)
 
 
-@scene("check_set_membership", "it is not in the set", "the others continue without it", limit_s=200)
+@scene("check_set_membership", "it is not in the set", "the others continue without it", limit_s=200, in_real_time=True)
 def slept_long(world: World) -> None:
     """The others have upgraded, and the chain has since made this validator INACTIVE."""
     later = start_devnet_with_clock(world, *VOTES)

@@ -334,7 +334,7 @@ def by_trustees(world: World) -> Acts:
     return {"when they agree": lambda: Account(net, 0).run(enable(Account(net, 0)))}
 
 
-@scene("check_set_membership", "it is not in the set", "INACTIVE", limit_s=200)
+@scene("check_set_membership", "it is not in the set", "INACTIVE", limit_s=200, in_real_time=True)
 def inactive(world: World) -> None:
     """The validator has missed too many blocks, and can return only after ten minutes."""
     later = start_devnet_with_clock(world)

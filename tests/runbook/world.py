@@ -41,6 +41,7 @@ LINE_S = 20  # how long to wait for a typed command
 LOOKS = 3  # consecutive checks that must find the problem solved
 REFUSED = (1, 2)  # exit statuses: a usage error, a guard or the agent
 AGAIN_S = 0.3
+SOON_S = 10  # a concern that has not been shown by then is looked for less often, as each look starts a process
 HOST = ("docker", "journalctl", "reboot", "systemctl", "timedatectl")  # mocked, so that advice cannot change this machine
 QUICK = ("--block-time", "400ms", "--timeout-propose", "400ms")
 PACE = {"kira": QUICK, "dcl": (*QUICK, "--empty-blocks", "400ms"), "cosmos": ("--timeout-propose", "300ms")}
@@ -56,13 +57,14 @@ class Scene(NamedTuple):
     informs: bool  # no command is needed, and the concern may still be shown at the end
     limit_s: int
     chain: str
+    in_real_time: bool  # it sets a clock with libfaketime, which knows only the real one
     play: Callable[[World], Acts | None]
 
 
 SCENES: dict[str, Scene] = {}
 
 
-def scene(function: str, piece: str = "", says: str = "", *, informs: bool = False, limit_s: int = 90,
+def scene(function: str, piece: str = "", says: str = "", *, informs: bool = False, limit_s: int = 90, in_real_time: bool = False,
           chains: tuple[str, ...] = ("kira",)) -> Callable[[Callable[[World], Acts | None]], Callable[[World], Acts | None]]:
     """Registers a function as a scene, once for each of `chains`. `function` is the C function that raises the concern; if it
     raises several, `piece` is a part of the call."""
@@ -70,7 +72,7 @@ def scene(function: str, piece: str = "", says: str = "", *, informs: bool = Fal
         for chain in chains:
             name = play.__name__ + (f"_{chain}" if chain != chains[0] else "")
             assert name not in SCENES, name
-            SCENES[name] = Scene(name, function, piece, says or piece, informs, limit_s, chain, play)
+            SCENES[name] = Scene(name, function, piece, says or piece, informs, limit_s, chain, in_real_time, play)
         return play
     return register_scene
 
@@ -370,7 +372,9 @@ class World:
     def wait_for(self, words: str, limit_s: int) -> str:
         """Waits until status shows a text that matches the pattern `words`, and returns that text."""
         try:
-            return str(poll(lambda: self.shows(words), f"status shows: {words}", limit_s, AGAIN_S / 2))
+            with suppress(AssertionError):
+                return str(poll(lambda: self.shows(words), words, SOON_S, AGAIN_S / 2))
+            return str(poll(lambda: self.shows(words), f"status shows: {words}", limit_s - SOON_S, 1))
         except AssertionError as error:
             raise BadAdvice(f"{error}; it shows: {self.brief()}") from None
 
@@ -395,5 +399,11 @@ class World:
         return f"{''.join(self.typed)}now: {self.run(0, 'stagger status').stdout}its agent:\n{self.agents[0].tail()}\n"
 
 
+def list_python_arguments(name: str) -> list[str]:
+    """Returns the arguments with which Python plays this scene, on a virtual clock if the scene allows that."""
+    clock = [] if SCENES[name].in_real_time else ["-m", "tests.support.on_clock", "python3", "-B"]
+    return [*clock, "-m", "tests.runbook.play", name]
+
+
 def format_repeat_command(name: str) -> str:
-    return f"STAGGER={shlex.quote(STAGGER)} python3 -m tests.runbook.play {name}"
+    return f"STAGGER={shlex.quote(STAGGER)} python3 {shlex.join(list_python_arguments(name))}"
