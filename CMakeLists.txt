@@ -83,6 +83,9 @@ if(STAGGER_LTO)
     set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ${lto_works})
     if(NOT lto_works)
         message(STATUS "No optimisation at link time: the compiler cannot")
+    elseif(STAGGER_TESTS AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+        # The libraries hold machine code too. Without it each of the tests would compile them again in its link, which no cache keeps.
+        list(APPEND CMAKE_C_COMPILE_OPTIONS_IPO -ffat-lto-objects)
     endif()
 endif()
 

@@ -25,6 +25,15 @@ set(tests_binary "${CMAKE_CURRENT_BINARY_DIR}")
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${tests_binary}")
 set(CMAKE_LIBRARY_OUTPUT_DIRECTORY "${tests_binary}")
 
+# Only the benchmarks are optimised at link time. With gcc the others take the libraries' machine code; with clang there is none.
+set(bench_lto "${CMAKE_INTERPROCEDURAL_OPTIMIZATION}")
+set(CMAKE_INTERPROCEDURAL_OPTIMIZATION OFF)
+if(bench_lto AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+    add_link_options("$<$<NOT:$<BOOL:$<TARGET_PROPERTY:INTERPROCEDURAL_OPTIMIZATION>>>:-fno-lto>")
+elseif(bench_lto)
+    add_link_options(${CMAKE_C_COMPILE_OPTIONS_IPO})
+endif()
+
 # The environment, label and time limit that all tests share. The limit is for what hangs: others may keep the machine busy.
 function(stagger_test_properties name label timeout)
     math(EXPR timeout "4 * ${timeout}")
@@ -160,7 +169,7 @@ function(stagger_bench name)
     endif()
     cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;LIBS")
     stagger_fast_executable(${name} "${arg_SOURCES}" "${arg_LIBS}")
-    set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${tests_binary}/bench")
+    set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${tests_binary}/bench" INTERPROCEDURAL_OPTIMIZATION "${bench_lto}")
 endfunction()
 
 # For tests that let the devnet choose its ports, and give them back between a stop and a start.
