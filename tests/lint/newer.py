@@ -3,7 +3,7 @@ test. The files in older.txt predate the linters and are not changed for their s
 its new name.
 
 Versions of clang-tidy differ in what they find, so only version 14 counts, that of Debian 12; ruff and mypy are those of
-linters.txt, in an environment of their own in BUILD/lint-tools.
+linters.txt, in an environment of their own in BUILD/lint-tools. clang-tidy skips what it has passed before (verdicts.py).
 
 usage: python3 -m tests.lint.newer ROOT BUILD          BUILD: a configured build, for its compile_commands.json
 exit status: 77 where a linter can't be had, and the others have no complaint
@@ -17,7 +17,7 @@ import sys
 import venv
 from pathlib import Path
 
-from tests.lint import csource
+from tests.lint import csource, verdicts
 
 HERE = Path(__file__).resolve().parent
 SKIP = 77
@@ -54,7 +54,7 @@ def install_python_tools(build: Path) -> Path:
 def run_linter(root: str, *words: str | Path) -> str:
     """Returns a linter's output, or "" if it has no complaint."""
     done = subprocess.run(words, cwd=root, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-    return done.stdout if done.returncode else ""
+    return (done.stdout or f"{words[0]}: status {done.returncode}") if done.returncode else ""
 
 
 def find_tidy() -> str | None:
@@ -66,8 +66,17 @@ def find_tidy() -> str | None:
 
 
 def lint_c(root: str, build: Path, tidy: str, files: list[str]) -> list[str]:
+    options = ["--quiet", "--warnings-as-errors=*", *DEPTH]
+    settings = [Path(root, path).read_text() for path in csource.tracked(root) if Path(path).name == ".clang-tidy"]
+    program = Path(tidy).stat()  # Debian's revisions of it all print the same version
+    passed = verdicts.Verdicts(Path(root), build, repr([program.st_size, program.st_mtime, options, settings]), verdicts.find_folder())
+    passed.forget_unused()
+
+    def run_tidy(file: str) -> str:
+        return run_linter(root, tidy, "-p", build, *options, file)
+
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        return list(pool.map(lambda file: run_linter(root, tidy, "-p", build, "--quiet", "--warnings-as-errors=*", *DEPTH, file), files))
+        return list(pool.map(lambda file: passed.lint_if_changed(file, run_tidy), files))
 
 
 def lint_python(root: str, build: Path, files: list[str]) -> list[str]:
