@@ -4,7 +4,7 @@
 #     sh tests/run.sh           all units, commands, golden traces, models of the protocol: is this build good? Six minutes on
 #                               two cores of a new machine
 #     sh tests/run.sh more      what a commit must pass beyond that (.ci/run): lints, simulated networks, broken variants of the
-#                               rules, four agents in real time, the package, and all units under sanitizers
+#                               rules, four agents in real time, the package, the preset release, and all units under sanitizers
 #     sh tests/run.sh long      networks of processes in real time, fleets under kills, long searches, commands under
 #                               sanitizers; two hours
 #     sh tests/run.sh seeds     all stories of the chaos test, which takes hours; it continues where it was stopped
@@ -18,7 +18,7 @@ set -eu
 
 case "${1-}" in
 "") options="" target=first builds=dev runs=first ;;
-more) options=--lints target=all builds="dev san" runs="gate unit" ;;
+more) options=--lints target=all builds="dev san release" runs="gate unit" ;;
 long) options=--real target=all builds="dev san" runs="long san" ;;
 seeds) options="" target=chaos_tools builds=dev runs="" ;;
 real) options=--real target=all builds=dev runs=real ;;
