@@ -11,6 +11,7 @@ add_dependencies(chaos_tools stagger chaos_preload chaos_driver chaos_puppet)
 
 stagger_pytest(test_chaos_campaign unit 120 test_campaign.py)
 stagger_pytest(test_chaos_comparisons unit 120 test_comparisons.py)
+stagger_pytest(test_chaos_networks unit 120 test_networks.py)
 stagger_script(chaos_few run 600)
 stagger_script(chaos_calm long 900)
 stagger_script(chaos_kills long 900)

@@ -19,6 +19,7 @@ from .expected import EXPECTED, Listed, parse_expected
 from .judge import INVARIANTS
 from .ledger import list_harness_sources, name_ledger
 from .machine.sandbox import Unavailable
+from .pair_table import format_pairs, measure_share
 from .progress import Progress
 from .report import Report, format_log
 from .runner import SOURCE, Result, Runner, build_released
@@ -28,7 +29,8 @@ from .story import Story
 from .summary import Summary
 
 SKIP = 77
-ALL_SEEDS = "1-2600"
+ALL_SEEDS = "1-3300,10001-10300"
+PAIRS_SHARE_MIN = 0.95  # of the possible ones, in a run of all seeds
 FAULTY_RELEASE = "71fa521"
 DEFAULT_BUILD = SOURCE / "build/dev"
 RULES = (*INVARIANTS, *CHECKS)  # all that a story can violate
@@ -73,6 +75,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--no-shrink", action="store_true", help="do not shrink the first story of each kind of violation")
     parser.add_argument("--expect", type=parse_expectation, metavar="N|NAMES",
                         help="succeed if at least N of the nine invariants of the design are violated, or all of these, such as whole,held-down")
+    parser.add_argument("--pairs", action="store_true", help="print which pairs of work and happening were not reached, as --all does")
     parser.add_argument("--print-unlisted", action="store_true", help="print the lines that expected.txt lacks for this run to pass")
     parser.add_argument("--log", action="store_true", help="print all that happens in each story")
     parser.add_argument("--logs", type=Path, metavar="DIR", help="write the log of each failing story into this folder")
@@ -186,7 +189,12 @@ def run_stories(options: argparse.Namespace, scratch: Path) -> int:
     runner.keep = None  # the files of a shrunk story would be mixed with those that were asked for
     printer.print_failures(runner, listed=True)
     printer.print_failures(runner, listed=False)
+    if options.pairs or options.all:
+        print(f"\n{format_pairs(report.collect_pairs())}")
     printer.print_verdict()
+    if options.all and measure_share(report.collect_pairs()) < PAIRS_SHARE_MIN:
+        print(f"fewer than {PAIRS_SHARE_MIN:.0%} of the possible pairs were reached")
+        return report.decide_status(options.expect) or 1
     return report.decide_status(options.expect)
 
 

@@ -3,6 +3,9 @@ import random
 from dataclasses import dataclass
 from typing import Any
 
+from .network import NETWORK_CHAINS
+from .networks.dimensions import is_network
+from .networks.story import draw_hosts
 from .story import HOST_DIMENSIONS, Story, draw_general_story
 
 ALL_CHAINS = ("kira", "dcl", "cosmos", "dcl-idle")
@@ -16,10 +19,14 @@ class CalmStory:
     chains: tuple[str, ...] = ()  # that a drawn host can have instead of the story's own
 
     def add_kill(self, moment: str) -> Story:
-        return Story(self.story.host, [plan_step("kill the agent at", moment=moment), *self.story.steps])
+        """In a network it is the agent of the first host."""
+        place = {"host": 0} if is_network(self.story) else {}
+        return Story(self.story.host, [plan_step("kill the agent at", moment=moment, **place), *self.story.steps])
 
     def draw_host(self, seed: int) -> Story:
         """Returns the story with the host of a seed, in all the dimensions that it leaves open."""
+        if is_network(self.story):
+            return Story(draw_hosts(seed) | self.story.host, self.story.steps)
         chain = {"chain": random.Random(f"{seed} calm chain").choice(self.chains)} if self.chains else {}
         return Story(draw_general_story(seed).host | self.story.host | chain, self.story.steps)
 
@@ -47,4 +54,13 @@ def list_stories_of_one_host() -> dict[str, CalmStory]:
     return stories
 
 
-CALM_STORIES = list_stories_of_one_host()
+def list_stories_of_networks() -> dict[str, CalmStory]:
+    """Returns a fork, a switch and a way back, each with a different driver on the first host."""
+    upgrades = {"fork-process": ("fork", {"behaviour": "good"}), "switch-docker": ("switch", {"behaviour": "good", "converts_data": True}),
+                "way-back-systemd": ("fork", {"behaviour": "exits early", "seconds": 1})}
+    return {name: CalmStory(Story({"chain": next(iter(NETWORK_CHAINS)), "0 driver": name.rpartition("-")[2]},
+                                  [plan_step("upgrade the network", host=0, kind=kind, seconds=60, bad_build="", version=version)]))
+            for name, (kind, version) in upgrades.items()}
+
+
+CALM_STORIES = list_stories_of_one_host() | list_stories_of_networks()

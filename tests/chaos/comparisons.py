@@ -23,12 +23,8 @@ HOSTS_PER_STORY = 10
 BATCH_PER_JOB = 8  # stories whose runs with the release are kept in memory
 
 
-def list_histories(result: Result) -> list[History]:
-    return [result.history]
-
-
 def add_violation(result: Result, check: str, kind: str, detail: str) -> None:
-    result.violations.setdefault((check, kind), Violation(list_histories(result)[0].ended_at, kind, detail))
+    result.violations.setdefault((check, kind), Violation(result.list_histories()[0].ended_at, kind, detail))
 
 
 def list_shortfalls(history: History) -> Iterator[str]:
@@ -48,7 +44,7 @@ def list_shortfalls(history: History) -> Iterator[str]:
 
 
 def format_shortfalls(result: Result) -> str:
-    return "; ".join(text for history in list_histories(result) for text in list_shortfalls(history))
+    return "; ".join(text for history in result.list_histories() for text in list_shortfalls(history))
 
 
 def list_differences(undisturbed: EndState, killed: EndState) -> Iterator[tuple[str, str]]:
@@ -71,11 +67,11 @@ def choose_names(stories: Stories, pattern: str, sample: int | None) -> Stories:
 def judge_kill(undisturbed: Result, result: Result, has_kill: bool) -> None:
     if not has_kill and (shortfalls := format_shortfalls(result)):
         add_violation(result, SAME_END, "the story is not completed even without a kill", shortfalls)
-    for before, after in zip(list_histories(undisturbed), list_histories(result), strict=True):
+    for before, after in zip(undisturbed.list_histories(), result.list_histories(), strict=True):
         for aspect, difference in list_differences(before.end_state, after.end_state):
             add_violation(result, SAME_END, f"the end differs in its {aspect}", difference)
     if has_kill:
-        came = any(history.count_events(0, history.ended_at, Event.KILLED_AT_WORK) for history in list_histories(result))
+        came = any(history.count_events(0, history.ended_at, Event.KILLED_AT_WORK) for history in result.list_histories())
         result.reached.update({"moments": 1, "moments that came": int(came)})
 
 
@@ -95,7 +91,7 @@ def make_kill_series(runner: Runner, pattern: str = "*", sample: int | None = No
     print(f"finding the moments of {len(wanted)} calm stories", flush=True)
     undisturbed = dict(play_stories(runner, wanted))
     kills = {f"{name}:{moment}": CALM_STORIES[name].add_kill(moment)
-             for name in wanted for history in list_histories(undisturbed[name]) for moment in history.moments}
+             for name in wanted for history in undisturbed[name].list_histories() for moment in history.moments}
     unfit = {name: story for name, story in wanted.items() if undisturbed[name].error or format_shortfalls(undisturbed[name])}
     return Series(unfit | choose_names(wanted | kills, pattern, sample), partial(play_kills, runner, undisturbed), "--kills")
 

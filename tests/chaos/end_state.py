@@ -1,5 +1,4 @@
 """Describes how a host has ended, in terms that do not depend on when things happened, so that two runs of a story can be compared."""
-import hashlib
 import os
 import re
 from collections.abc import Iterator
@@ -31,8 +30,8 @@ def list_paths(*tops: Path) -> Iterator[str]:
 def list_settings(host: Host) -> Iterator[str]:
     for file in (*HOME.glob("config/*.toml"), *CONFIG.parent.rglob("*.conf")):
         yield from (f"{file.name}: {line}" for line in file.read_text(errors="replace").splitlines() if line)
-    if GENESIS.exists():
-        yield f"{GENESIS.name}: {hashlib.sha256(GENESIS.read_bytes()).hexdigest()[:12]}"
+    if chain_id := re.search(r'"chain_id": *"([^"]*)"', GENESIS.read_text(errors="replace") if GENESIS.exists() else ""):
+        yield f"{GENESIS.name}: {chain_id[1]}"  # the rest of an exported one depends on when things happened
     for container in host.driver.containers if isinstance(host.driver, DockerDriver) else ():
         yield f"container {container.name} of {container.image}: restart {container.host_config['RestartPolicy']['Name']}"
 

@@ -28,6 +28,8 @@ class Event(Enum):
     KILLED_AT_WORK = auto()  # says when the agent or a command was killed, in addition to that event
     HOST_CRASHED = auto()
     HOST_BOOTED = auto()
+    LINK_CUT = auto()
+    LINK_JOINED = auto()
     CHAIN_HALTED = auto()
     CHAIN_CONTINUED = auto()
     UPGRADE_PLANNED = auto()
@@ -96,7 +98,6 @@ class Run:
     panic: str = ""  # why it has exited by itself
     last_block: int = 0  # that it has executed
     chain: str = FIRST_CHAIN  # on which it has come to run
-    chain_id: str = ""  # of the genesis that it has found; only in a story with several hosts
     serves_at: float = FOREVER  # when it has opened its RPC
     failed_at: float = FOREVER  # when its consensus has failed on a full disk; it keeps answering
 
@@ -207,6 +208,7 @@ class History:
     pages: list[tuple[float, str]] = field(default_factory=list)  # the urgent messages that the pager of a calm story has got
     moments: list[str] = field(default_factory=list)  # at which the agent could have been killed: moments.py
     end_state: EndState = field(default_factory=dict)
+    pairs: set[str] = field(default_factory=set)  # of what was in progress, and what happened meanwhile
     lines: list[tuple[float, str, str]] = field(default_factory=list)  # time, who, text: the log of the whole story
 
     def count_events(self, since: float, until: float, *kinds: Event) -> int:

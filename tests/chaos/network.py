@@ -8,6 +8,7 @@ import os
 import re
 import shutil
 import signal
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -52,6 +53,11 @@ CHAINS |= {f"{name}, sentry": replace(chain, first_turn_height=30, options=(*cha
 LATE_JAIL = "cosmos, late jail"  # with the window of a real chain
 CHAINS[LATE_JAIL] = replace(CHAINS["cosmos"], options=("--signed-blocks-window", "10000"))
 
+# For stories with several hosts, whose hosts take the place of the other nodes.
+NETWORK_CHAINS = {f"kira, {count} validators": replace(CHAINS["kira"], validators=count, options=(
+    "--sentries", "3", "--min-validators", str(count * 2 // 3), "--proposal-time", "42s", "--enactment-time", "6s")) for count in (4, 5, 6, 7)}
+CHAINS |= NETWORK_CHAINS
+
 
 def format_url(node: int) -> str:
     return f"http://127.0.0.1:{BASE_PORT + node}"
@@ -83,6 +89,7 @@ class Network:
         self.migration_s = 0.0  # for which the other nodes migrate at an upgrade's height, without answering
         self.full_power = 0
         self.halts = 0
+        self.on_height: Callable[[], Awaitable[None]] = lambda: asyncio.sleep(0)
         self.nodes: dict[int, Process] = {}
         self.votes = (FOLDER / "chain/signed").open("a+")
         self.signed_heights: set[int] = set()
@@ -133,13 +140,15 @@ class Network:
         self.signed_heights.update(int(vote.split()[2]) for vote in self.votes.readlines() if vote.startswith(self.address))
         self.height, self.full_power = height, max(self.full_power, power)
         signed = self.own_height >= height - 1 if self.chain.has_sentry else height in self.signed_heights
-        block = Block(now(), height, power == self.full_power, signed)
-        blocks = self.recorder.history.blocks
-        if not blocks or (blocks[-1].in_set, blocks[-1].signed) != (block.in_set, block.signed):
-            self.recorder.log("chain", f"from block {height}: " + ("signs" if block.signed else "misses" if block.in_set else "out of the set"))
-        blocks.append(block)
+        self.append_block(Block(now(), height, power == self.full_power, signed))
         if height == self.upgrade_height:
             self.processes.start_task(self.upgrade_nodes())
+
+    def append_block(self, block: Block) -> None:
+        blocks = self.recorder.history.blocks
+        if not blocks or (blocks[-1].in_set, blocks[-1].signed) != (block.in_set, block.signed):
+            self.recorder.log("chain", f"from block {block.height}: " + ("signs" if block.signed else "misses" if block.in_set else "out of the set"))
+        blocks.append(block)
 
     def record_own_block(self, height: int) -> None:
         """A sentry that has caught up is in sync from the latest block on."""
@@ -178,6 +187,7 @@ class Network:
 
     async def upgrade_nodes(self) -> None:
         self.recorder.note(Event.UPGRADE_HEIGHT_REACHED)
+        await self.on_height()
         if self.upgrade_halt_s:
             self.processes.start_task(self.halt(self.upgrade_halt_s))
         await asyncio.sleep(20)

@@ -7,6 +7,7 @@ import resource
 import shutil
 import traceback
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 
 from .end_state import read_end_state
@@ -15,12 +16,19 @@ from .history import History
 from .host.host import Host, wait_until
 from .machine.clock import Clock, ClockLoop, now
 from .machine.processes import Processes
+from .machine.roots import HOSTS, RootLoop
 from .machine.sandbox import EXPORT
 from .network import TEMPLATE, Chain, age_template
+from .networks.cluster import Cluster
+from .networks.dimensions import is_network
+from .networks.history import NetworkHistory
+from .networks.play import tell_network_story
+from .pairs import IN_PROGRESS, name_happening
 from .recorder import Recorder
 from .steps import STEPS, kill_at_work
 from .story import Story
 
+NETWORK_GRID_S = 3  # on which waits end; most of what a network costs is that its processes wake up
 OBSERVE_S = 15
 MOMENT_PATIENCE_S = 600  # for the node's stop or start
 STEPS_PATIENCE_S = 15 * 60
@@ -57,6 +65,9 @@ async def wait_for_moment(host: Host, step: dict[str, Any]) -> None:
     if step["after"] == "last blocks":
         await asyncio.sleep(0.001)  # in which an earlier step sets the height
         await wait_until(lambda: host.network.height + 1 >= host.network.upgrade_height, 2 * MOMENT_PATIENCE_S)
+    elif step["after"] in IN_PROGRESS:
+        with contextlib.suppress(asyncio.TimeoutError):
+            await asyncio.wait_for(host.wait_for_work(step["after"]), MOMENT_PATIENCE_S)
     elif step["after"] != "time":
         event = asyncio.create_task((host.nodes.stopping if step["after"] == "stop" else host.nodes.started).wait())
         end = now() + MOMENT_PATIENCE_S
@@ -96,6 +107,7 @@ async def tell_story(story: Story, host: Host) -> None:
     for step in story.steps:
         await wait_for_moment(host, step)
         arguments = {name: value for name, value in step.items() if name not in ("do", "after", "wait", "kill")}
+        await host.note_happening(name_happening(step))
         host.recorder.log("story", f"step: {step['do']} {arguments or ''}")
         if "kill" in step and all(kill.done() for kill in kills):
             kills.append(host.processes.start_task(kill_at_work(host, **step["kill"])))
@@ -115,7 +127,10 @@ async def tell_story(story: Story, host: Host) -> None:
 
 async def run_story(story: Story, clock: Clock, recorder: Recorder) -> None:
     processes = Processes()
-    telling = asyncio.create_task(tell_story(story, Host(story.complete_host(), clock, processes, recorder)))
+    if isinstance(recorder.history, NetworkHistory):
+        telling = asyncio.create_task(tell_network_story(story, Cluster(story, clock, processes, recorder, recorder.history)))
+    else:
+        telling = asyncio.create_task(tell_story(story, Host(story.complete_host(), clock, processes, recorder)))
     done, _ = await asyncio.wait((telling, processes.failure), return_when=asyncio.FIRST_COMPLETED)
     done.pop().result()
 
@@ -131,14 +146,17 @@ def measure_processor_time() -> float:
 
 
 def export_files() -> None:
-    for folder in ("/srv", "/etc/stagger", "/var/lib/stagger", "/var/log"):
-        with contextlib.suppress(shutil.Error, OSError):  # sockets cannot be copied
-            shutil.copytree(folder, EXPORT / folder.lstrip("/"), symlinks=True, dirs_exist_ok=True)
+    for root in (Path("/"), *HOSTS.glob("*")):
+        for folder in (root / name for name in ("srv", "etc/stagger", "var/lib/stagger", "var/log")):
+            with contextlib.suppress(shutil.Error, OSError):  # sockets cannot be copied
+                shutil.copytree(folder, EXPORT / folder.relative_to("/"), symlinks=True, dirs_exist_ok=True)
 
 
 def play_story(story: Story, patience_s: float, keeps_files: bool) -> Outcome:
-    clock, recorder, error = Clock(float((TEMPLATE / "time").read_text()), patience_s), Recorder(), ""
-    loop = ClockLoop(clock)
+    clock, recorder, error = Clock(float((TEMPLATE / "time").read_text()), patience_s, NETWORK_GRID_S if is_network(story) else 1), Recorder(), ""
+    if is_network(story):
+        recorder.history = NetworkHistory()
+    loop = RootLoop(clock) if is_network(story) else ClockLoop(clock)
     try:
         loop.run_until_complete(run_story(story, clock, recorder))
     except Exception:  # noqa: BLE001 - it is reported with the log of the story

@@ -19,10 +19,10 @@ def format_log(result: Result) -> str:
     lines = history.lines + [(violation.at, "VIOLATION", f"{name}: {kind}: {violation.detail}") for (name, kind), violation in result.violations.items()]
     shown, recent = [result.story.describe()], dict[str, list[float]]()
     for at, who, text in sorted(lines, key=lambda line: line[0]):
-        times = recent.setdefault(re.sub(r"(?<![.\d])\d+(?![.\d])", "", text), [])
+        times = recent.setdefault(who + re.sub(r"(?<![.\d])\d+(?![.\d])", "", text), [])
         times.append(at)
-        if len(times) <= REPEATS or at - times[-REPEATS - 1] > 300 or who in ("operator", "story", "VIOLATION"):
-            shown.append(f"{history.format_time(at):>7} {who:9} {text}")
+        if len(times) <= REPEATS or at - times[-REPEATS - 1] > 300 or who.endswith(("operator", "story", "VIOLATION")):
+            shown.append(f"{history.format_time(at):>7} {who:10} {text}")
     return "\n".join([*shown, result.error])
 
 

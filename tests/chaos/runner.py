@@ -19,6 +19,8 @@ from .host.agent import STAGGER
 from .judge import INVARIANTS, Violation, judge
 from .machine import clock, puppets
 from .machine.sandbox import Failure, Sandbox
+from .networks.history import NetworkHistory
+from .networks.judge import judge_network
 from .play import make_template, play_story
 from .story import Story
 from .tally import count_reached
@@ -40,12 +42,20 @@ class Result:
     lag_s: float = 0
     processor_s: float = 0
 
+    def list_histories(self) -> list[History]:
+        """Returns that of each host."""
+        return [host.history for host in self.history.hosts] if isinstance(self.history, NetworkHistory) else [self.history]
+
 
 def play_and_judge(story: Story, patience_s: float, keeps_files: bool) -> Result:
     outcome = play_story(story, patience_s, keeps_files)
     result = Result(story, outcome.history, error=outcome.error, lag_s=outcome.lag_s, processor_s=outcome.processor_s)
-    if not outcome.error:
-        result.violations, result.reached = judge(outcome.history), count_reached(outcome.history)
+    if outcome.error:
+        return result
+    history, hosts = outcome.history, result.list_histories()
+    result.violations = judge_network(history) if isinstance(history, NetworkHistory) else judge(history)
+    result.reached = sum(map(count_reached, hosts), Counter())
+    result.reached["stories"], result.pairs = 1, {pair for host in hosts for pair in host.pairs}
     return result
 
 

@@ -4,7 +4,8 @@ from dataclasses import dataclass
 from functools import partial
 
 from .runner import Result, Runner
-from .story import Story, draw_story, list_calm_stories
+from .seeds import draw_any_story
+from .story import Story, list_calm_stories
 
 Stories = dict[str, Story]  # by name
 Played = Iterator[tuple[str, Result]]  # in the order in which the stories end
@@ -32,7 +33,7 @@ def play_calm_hours(runner: Runner, stories: Stories) -> Played:
 
 
 def make_seed_series(runner: Runner, seeds: list[int]) -> Series:
-    return Series({str(seed): draw_story(seed) for seed in seeds}, partial(play_stories, runner), "--seeds")
+    return Series({str(seed): draw_any_story(seed) for seed in seeds}, partial(play_stories, runner), "--seeds")
 
 
 def make_calm_series(runner: Runner) -> Series:

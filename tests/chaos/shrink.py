@@ -1,8 +1,9 @@
 """Makes a failing story as short and plain as it can be while it still shows the same violation."""
 from collections.abc import Iterator
 
+from .networks.dimensions import is_network
+from .networks.steps import NETWORK_STEPS
 from .runner import Runner
-from .steps import STEPS
 from .story import Story
 
 RUNS_MAX = 40
@@ -19,12 +20,14 @@ def list_simpler(story: Story) -> Iterator[tuple[str, Story]]:
     for index, step in reversed(list(enumerate(story.steps))):
         yield f"without {step}", replace_step(index)
     yield "plain host", keep_host("chain", "driver")
+    for dimension in sorted({name.partition(" ")[2] for name in story.host if name[0].isdigit()}):
+        yield f"plain {dimension} on all hosts", keep_host(*(name for name in story.host if name.partition(" ")[2] != dimension))
     for name in story.host:
-        if name != "chain" or not any(STEPS[step["do"]].chains for step in story.steps):
+        if name != "chain" or not (is_network(story) or any(NETWORK_STEPS[step["do"]].chains for step in story.steps)):
             yield f"plain {name}", keep_host(*(set(story.host) - {name}))
     for index, step in enumerate(story.steps):
         yield f"no kill in {step}", replace_step(index, {name: value for name, value in step.items() if name != "kill"})
-        flags = {name: False for name, value in step.items() if value is True and STEPS[step["do"]].choices[name][0] is False}
+        flags = {name: False for name, value in step.items() if value is True and NETWORK_STEPS[step["do"]].choices[name][0] is False}
         version = {"version": {name: value for name, value in step["version"].items() if value is not True}} if "version" in step else {}
         yield f"plain {step}", replace_step(index, step | flags | version)
 

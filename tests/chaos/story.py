@@ -47,6 +47,8 @@ FURTHER_STEPS = {name: kind.weight for name, kind in STEPS.items()} | {"crash th
                                                                        "restart the node now": 4}
 # When a step begins: so many seconds after the previous one began, or after the node's next stop or start.
 MOMENTS = {"time": (420, 0, 3, 20, 60, 60, 150, 150, 420), "stop": (0, 1, 2, 6, 15), "start": (0, 2, 10, 45, 120)}
+MOMENT_WORDS = {"time": "later", "the beginning": "after the beginning", "the upgrade's time": "from the upgrade's time",
+                **{name: f"after the node's {name}" for name in ("stop", "start", "last blocks")}}
 MOMENT_WEIGHTS = (3, 2, 2)
 # Any step can be accompanied by a kill: of the agent or a command, just before it creates, renames or removes something for the n-th time.
 KILL_SHARE = 0.2
@@ -90,7 +92,7 @@ class Story:
         lines = ["host: " + (", ".join(f"{name} {value}" for name, value in self.host.items()) or "plain")]
         for step in self.steps:
             arguments = ", ".join(f"{name} {value}" for name, value in step.items() if name not in ("do", "after", "wait") and value is not False)
-            moment = "later" if step["after"] == "time" else f"after the node's {step['after']}"
+            moment = MOMENT_WORDS.get(step["after"], f"into {step['after']}")
             lines.append(f"{step['wait']} s {moment}: {step['do']}" + (f" ({arguments})" if arguments else ""))
         return "\n".join(lines)
 

@@ -11,7 +11,7 @@ LEGEND = ("turns: the draw let stagger stop a node that was signing; at once: it
 
 
 def count_reached(history: History) -> Counter[str]:
-    reached = Counter(stories=1)
+    reached: Counter[str] = Counter()
     returns: set[tuple[str, str]] = set()
     for before, run in pairwise(history.runs):
         stopped_at = before.asked_to_stop_at

@@ -5,6 +5,7 @@ stagger_pytest(test_devnet_upgrade devnet 400 test_devnet_upgrade.py PROPERTIES 
 stagger_pytest(test_demo devnet 900 test_demo.py PROPERTIES ${devnet_ports} COST 220)
 stagger_pytest(test_devnet_faults devnet 300 test_devnet_faults.py)
 stagger_pytest(test_devnet_halt devnet 300 test_devnet_halt.py)
+stagger_pytest(test_devnet_peers devnet 300 test_devnet_peers.py)
 stagger_script(test_devnet_replies command 300)
 
 # DEVNET_LONG=1 makes them thorough, DEVNET_SEED chooses what is killed and altered.

@@ -13,6 +13,7 @@ from ..machine.clock import now
 from ..machine.processes import Output, Process, Processes, show_control_group
 from ..recorder import Recorder
 from .disks import AGENT_DIR
+from .node import pulse
 from .supervisor import Service
 
 STAGGER = "/usr/local/bin/stagger"
@@ -33,14 +34,16 @@ class Agent:
     def __init__(self, processes: Processes, recorder: Recorder, in_terminal: bool) -> None:
         self.processes, self.recorder, self.in_terminal = processes, recorder, in_terminal
         self.journal: list[str] = []
+        self.has_spoken = asyncio.Event()  # is set for an instant
         self.output = Output(self.record_line, terminal=in_terminal)
         self.service = Service(processes, self.spawn, NOTICE_S if in_terminal else RESTART_S)
         self.service.on_change = self.note_exit
 
     def record_line(self, line: str) -> None:
         self.journal.append(line)
-        if not re.search(r"Z node 0: |^$|goroutine|main\.main|main\.go", line):  # what the node prints
+        if not re.search(r"Z node \d+: |^$|goroutine|main\.main|main\.go", line):  # what the node prints
             self.recorder.log("agent", line)
+            pulse(self.has_spoken)
 
     def spawn(self, _: Actor) -> Process:
         self.recorder.log("story", "the agent starts")
@@ -77,21 +80,25 @@ class Agent:
         if self.service.process:
             self.service.process.send(number)
 
-    async def ask_status(self) -> dict[str, Any] | None:
+    async def read_status(self, patience_s: float) -> dict[str, Any] | None:
         """Asks on the agent's socket, which costs a fraction of starting `stagger status --json` and gives the same object."""
-        started_at = self.service.started_at
         try:
             reader, writer = await asyncio.open_unix_connection(AGENT_DIR / "control", limit=1 << 20)
         except OSError:
             return None
         try:
             writer.write(b'{"command":"status"}\n')
-            answer: dict[str, Any] = json.loads(await asyncio.wait_for(reader.readline(), ANSWER_S))
+            answer: dict[str, Any] = json.loads(await asyncio.wait_for(reader.readline(), patience_s))
         except (OSError, ValueError):
             return None
         finally:
             writer.close()
-        if "concerns" not in answer:
+        return answer if "concerns" in answer else None
+
+    async def ask_status(self) -> dict[str, Any] | None:
+        """Also puts the answer into the history."""
+        started_at = self.service.started_at
+        if not (answer := await self.read_status(ANSWER_S)):
             return None
         statuses = self.recorder.history.statuses
         if not statuses or summarize(statuses[-1].answer) != summarize(answer):

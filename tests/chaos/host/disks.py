@@ -1,6 +1,7 @@
 """Lays out the node's home on the host's disks, and reads and writes the marks in its data."""
 import json
 import os
+import shutil
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -138,6 +139,16 @@ class Disks:
                     file.unlink()
             write_place(folder, place, mark)
             self.user.give_tree(folder.resolve())
+
+    def empty_data(self) -> None:
+        """Removes all that is in the folder of the data and of the databases, but mount points."""
+        for folder in {HOME / "data", *(place.parent for place in self.places.values() if place.suffix == ".db")}:
+            for entry in (entry for entry in folder.glob("*") if entry.name != "lost+found"):
+                if entry.is_dir() and not entry.is_symlink():
+                    shutil.rmtree(entry, ignore_errors=True)
+                else:
+                    entry.unlink()
+        self.foreign_files = {text: path for text, path in self.foreign_files.items() if path.exists() or not path.is_relative_to(HOME / "data")}
 
     def read_marks(self) -> Marks:
         found = {place: read_mark(folder) for place, folder in self.places.items()}

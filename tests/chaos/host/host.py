@@ -19,6 +19,7 @@ from ..machine.puppets import Puppet, Puppets, write_puppet
 from ..machine.sandbox import bind
 from ..members import Member, start_members
 from ..network import CHAINS, UPGRADE_NAME, Network, start_network
+from ..pairs import HEIGHT, format_pair, list_work
 from ..recorder import Recorder
 from .agent import CONFIG, STAGGER, Agent
 from .behaviours import BEHAVIOURS
@@ -51,6 +52,8 @@ from .supervisor import Driver
 DRIVERS: dict[str, type[Driver]] = {"process": ProcessDriver, "systemd": SystemdDriver, "docker": DockerDriver, "command": CommandDriver}
 BOOT_ID = Path("/run/chaos/boot_id")
 COMMAND_PATIENCE_S = 15 * 60  # then the operator presses Ctrl-C
+GLANCE_S = 0.001  # an agent that can answer takes no time
+WORK_POLL_S = 30
 OPERATOR_FOLDERS = ("data.old", "data-backup-mine", "data-backup-before-the-move.part", "data-replaced-disk")
 ROOM_SHARES = {"little": 1.3, "very little": 0.6}  # free room, as a share of the data
 
@@ -103,6 +106,7 @@ class Host:
             self.user.give_tree(disk)
         if AGENT_DIR.exists():
             os.chown(AGENT_DIR, 0, 0)
+        self.network.on_height = lambda: self.note_happening(HEIGHT)
         self.network.start_nodes()
         first = self.create_version({"behaviour": "good"})
         self.history.targets[await self.driver.install(first)] = first.name
@@ -297,13 +301,16 @@ class Host:
         self.recorder.note(Event.ROOM_MADE)
         self.disks.make_room()
 
+    def create_snapshot_mark(self) -> Mark:
+        return Mark(1000 + self.snapshots, "", self.network.height - 5, FIRST_TABLES)
+
     def unpack_snapshot(self, signing_state: str) -> None:
         """signing_state: what the snapshot leaves of that file: "kept", "old", "zero" or "missing"."""
         self.make_room()
         self.take_inventory()
         self.recorder.note(Event.DATA_REPLACED_BY_HAND, f"(signing state: {signing_state})")
         self.snapshots += 1
-        self.disks.write_data(Mark(1000 + self.snapshots, "", self.network.height - 5, FIRST_TABLES))
+        self.disks.write_data(self.create_snapshot_mark())
         (HOME / "data/upgrade-info.json").unlink(missing_ok=True)
         if signing_state == "missing":
             self.disks.state_file.unlink(missing_ok=True)
@@ -371,6 +378,19 @@ class Host:
         self.recorder.note(Event.HOST_BOOTED)
         self.driver.boot()
         self.agent.start()
+
+    async def list_work(self) -> list[str]:
+        return list_work(await self.agent.read_status(GLANCE_S))
+
+    async def note_happening(self, name: str) -> None:
+        """Notes the pairs that this makes with what is in progress now."""
+        self.history.pairs.update(format_pair(work, name) for work in await self.list_work())
+
+    async def wait_for_work(self, work: str) -> None:
+        """The agent says something at nearly each change, so the status is read then."""
+        while work not in await self.list_work():
+            with contextlib.suppress(asyncio.TimeoutError):
+                await asyncio.wait_for(self.agent.has_spoken.wait(), WORK_POLL_S)
 
     def signs_steadily(self, blocks: int) -> bool:
         latest = self.history.blocks[-blocks:]

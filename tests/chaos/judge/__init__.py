@@ -39,6 +39,8 @@ INVARIANTS = {
     "recovers": Invariant(check_recovers, depends_on_speed=True),
     "no-crash": Invariant(check_no_crash),
 }
+# Only a story with several hosts can violate these; networks/judge.py checks them.
+INVARIANTS |= {"one-chain": Invariant(lambda _: iter(())), "network-returns": Invariant(lambda _: iter(()), depends_on_speed=True)}
 DESIGNED = tuple(INVARIANTS)[:9]
 
 

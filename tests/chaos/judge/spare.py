@@ -1,4 +1,5 @@
 """Judges `one-signer` next to a spare with the key. It applies where the agent has chain.others, and so can see the spare's blocks."""
+import re
 from collections.abc import Iterator
 
 from ..history import Actor, History, Shift, Status
@@ -12,7 +13,7 @@ def count_signed(history: History, shift: Shift, until: float) -> int:
 
 
 def is_alarmed(status: Status) -> bool:
-    return any(concern["level"] == "critical" and "elsewhere" in concern["text"] for concern in status.answer["concerns"])
+    return any(concern["level"] == "critical" and re.search(r"sign\w* elsewhere", concern["text"]) for concern in status.answer["concerns"])
 
 
 def list_second_signers(history: History) -> Iterator[tuple[float, str]]:

@@ -56,14 +56,14 @@ class Root:
 TASK_ROOT: contextvars.ContextVar[Root] = contextvars.ContextVar("root")
 
 
-def create_root(name: str, shared: tuple[Path, ...]) -> Root:
+def create_root(number: int, shared: tuple[Path, ...]) -> Root:
     """Creates a host's root from within the story's own. `shared` are the folders that all can write."""
-    path = HOSTS / name
+    path = HOSTS / str(number)
     build_root(path, {str(file): file for folder in PROGRAMS for file in folder.iterdir()}, None)
     for folder in (*shared, Path(CLOCK_FILE)):
         bind(folder, path / folder.relative_to("/"))
     shutil.copy("/etc/ld.so.preload", path / "etc")
-    (path / HOST_MARK).touch()
+    (path / HOST_MARK).write_text(f"{number}\n")
     return Root(path)
 
 

@@ -155,8 +155,10 @@ static void report_sync(dev_t device, ino_t inode, off_t length)
     int error = errno;
     int size = snprintf(text, sizeof text, "%llu %llu %lld\n", (unsigned long long)device,
                         (unsigned long long)inode, (long long)length);
-    int harness =
-        access(SYNCS_SOCKET, W_OK) == 0 ? socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0) : -1;
+    /* A devnet's files are not the host's, and its vote would come after the harness has noted the block. */
+    bool is_wanted =
+        access(SYNCS_SOCKET, W_OK) == 0 && strcmp(program_invocation_short_name, "devnet") != 0;
+    int harness = is_wanted ? socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0) : -1;
     if (harness >= 0 && connect(harness, (const struct sockaddr *)&address, sizeof address) == 0 &&
         send(harness, text, (size_t)size, MSG_NOSIGNAL) == size) {
         while (read(harness, text, 1) < 0 && errno == EINTR) {

@@ -1,14 +1,18 @@
 /* Keeps the hosts of a story apart. They share their process ids, since the clock needs that, and differ in their root folders
- * (machine/roots.py). So on such a host, /proc lists only the processes that have the same root, and no devnet. */
+ * (machine/roots.py). So on such a host, /proc lists only the processes that have the same root, and no devnet. They also share
+ * the loopback, on which connections across a link that is cut (networks/links.py) are refused here. */
 #undef _FORTIFY_SOURCE
 #define _GNU_SOURCE
 
 #include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
+#include <netinet/in.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
@@ -18,9 +22,14 @@
 
 #include "tests/chaos/native/clock.h"
 
-#define HOST_MARK "/run/chaos/host" /* exists in the root of each host among several */
+#define HOST_MARK "/run/chaos/host" /* has the number of each host among several */
 #define DEVNET "/opt/chaos/devnet"
+#define CUTS "/run/net/cut"
 #define PROC_ROOT_INODE 1
+#define BASE_PORT 26657
+#define PORTS_APART 100
+
+/* --- processes --- */
 
 static bool is_list_of_processes(int folder)
 {
@@ -53,4 +62,44 @@ struct dirent *readdir(DIR *folder)
         entry = real(folder);
     errno = error;
     return entry;
+}
+
+/* --- links --- */
+
+/* Returns -1 outside of a host among several. */
+static int read_own_host(void)
+{
+    char text[16] = "";
+    int file = story_clock ? open(HOST_MARK, O_RDONLY | O_CLOEXEC) : -1;
+    if (file < 0)
+        return -1;
+    bool is_read = read(file, text, sizeof text - 1) > 0;
+    (void)close(file);
+    return is_read ? atoi(text) : -1;
+}
+
+static bool is_cut_off(int host)
+{
+    char path[sizeof CUTS + 16];
+    (void)snprintf(path, sizeof path, CUTS "/%d", host);
+    return access(path, F_OK) == 0;
+}
+
+static bool crosses_cut_link(const struct sockaddr *address)
+{
+    if (address->sa_family != AF_INET && address->sa_family != AF_INET6)
+        return false;
+    int offset = ntohs(((const struct sockaddr_in *)(const void *)address)->sin_port) - BASE_PORT;
+    int own = offset >= 0 && offset < 2 * PORTS_APART ? read_own_host() : -1;
+    int other = offset % PORTS_APART;
+    return own >= 0 && other != own && (is_cut_off(own) || is_cut_off(other));
+}
+
+int connect(int file, __CONST_SOCKADDR_ARG address, socklen_t size)
+{
+    FIND_REAL(connect);
+    if (!crosses_cut_link(address.__sockaddr__))
+        return real(file, address, size);
+    errno = EHOSTUNREACH;
+    return -1;
 }

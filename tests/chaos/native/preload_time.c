@@ -180,7 +180,8 @@ typedef int blocking_call(void *arguments, const sigset_t *mask);
 static int64_t round_up_deadline(int64_t deadline_ns)
 {
     int64_t grid_ns = story_clock->grid_ns;
-    if (deadline_ns - story_clock->now_ns < grid_ns / CLOCK_EXACT_PARTS)
+    int64_t exact_ns = (grid_ns < NS_PER_S ? grid_ns : NS_PER_S) / CLOCK_EXACT_PARTS;
+    if (deadline_ns - story_clock->now_ns < exact_ns)
         return deadline_ns;
     return (deadline_ns + grid_ns - 1) / grid_ns * grid_ns;
 }

@@ -1,0 +1,75 @@
+"""Puts a network together as a story has drawn it."""
+import asyncio
+from collections.abc import Callable, Coroutine
+from typing import Any
+
+from ..history import Event
+from ..host.node_user import NodeUser
+from ..machine.clock import Clock
+from ..machine.processes import Processes
+from ..machine.roots import TASK_ROOT, create_root
+from ..network import CHAINS, FOLDER
+from ..pairs import REOPENING
+from ..recorder import Recorder
+from ..story import Story
+from .chains import ChainBlock, Chains
+from .dimensions import complete_network, select_host
+from .history import FIRST_SOFTWARE, NetworkHistory, Upgrade
+from .host import NetworkHost
+from .layout import read_layout
+from .links import Links
+from .plain import PlainNode
+
+
+class Cluster:
+    def __init__(self, story: Story, clock: Clock, processes: Processes, recorder: Recorder, history: NetworkHistory) -> None:
+        self.clock, self.processes, self.recorder, self.history = clock, processes, recorder, history
+        drawn = complete_network(story)
+        self.layout, self.chain = read_layout(drawn), CHAINS[drawn["chain"]]
+        history.driver, history.chain, history.validators = "network", self.chain.kind, self.layout.validators
+        self.user = NodeUser(is_root=drawn["node_user"] == "root")
+        self.chains = Chains(history, processes, recorder, self.user)
+        self.chains.on_block, self.chains.on_halt = self.pass_block_on, self.announce_halt
+        self.links = Links(self.user)
+        self.hosts: list[NetworkHost] = []
+        self.root = TASK_ROOT.get()  # of what belongs to no host
+        self.proposals = 0
+        self.awaits_reopening = any(step["after"] == REOPENING or "moment" in step for step in story.steps)  # which takes minutes
+        self.planning = asyncio.Lock()  # the network has one plan at a time
+        for number in self.layout.list_hosts():
+            root = create_root(number, (FOLDER,))
+            with root.enter():
+                self.hosts.append(NetworkHost(self, number, select_host(story, number, number < self.layout.validators), root))
+        history.hosts = [host.record for host in self.hosts]
+
+    def start_on(self, host: NetworkHost, work: Coroutine[Any, Any, Any]) -> asyncio.Task[Any]:
+        with host.root.enter():
+            return self.processes.start_task(work)
+
+    async def run_on_all(self, work: Callable[[NetworkHost], Coroutine[Any, Any, Any]]) -> None:
+        await asyncio.gather(*(self.start_on(host, work(host)) for host in self.hosts))
+
+    async def install(self) -> None:
+        for number in self.layout.list_plain_validators():
+            self.processes.start_task(PlainNode(self, number, FOLDER / f"node/{number}").follow_network())
+        await self.run_on_all(NetworkHost.install)
+
+    def pass_block_on(self, block: ChainBlock) -> None:
+        for host in self.hosts:
+            host.seat.take_block(block)
+
+    def announce_halt(self, upgrade: Upgrade) -> None:
+        for host in self.hosts:
+            host.recorder.note(Event.UPGRADE_HEIGHT_REACHED)
+            self.start_on(host, host.note_happening(f"the halt of a {upgrade.kind.split()[0]}"))
+            with host.root.enter():
+                host.take_inventory()
+
+    def find_needed_software(self) -> str:
+        """Returns the software with which a sensible operator would run a node now."""
+        needed = FIRST_SOFTWARE
+        for upgrade in self.history.upgrades:
+            is_abandoned = self.history.present_chain != upgrade.chain and self.chains.present.genesis.software != upgrade.software
+            if upgrade.has_passed or (upgrade.is_open and not is_abandoned):
+                needed = upgrade.software
+        return needed

@@ -1,0 +1,49 @@
+"""Judges a story with several hosts: each host by the invariants of one, and by what only KIRA's halts and the other hosts can show."""
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+
+from ..history import History
+from ..judge import INVARIANTS
+from ..judge.facts import Violation, Violations
+from .history import HostRecord, NetworkHistory
+from .judge_hosts import (
+    check_eras,
+    check_group,
+    check_halt_data,
+    check_signing_states,
+    check_stillness,
+    check_verdicts,
+    check_whole_homes,
+    find_first_break,
+)
+from .judge_outcome import check_network_returns, check_one_chain
+
+# As rules for one host, these know of one chain only. They judge the time before the first halt or reset, and HOST_CHECKS the rest.
+BEFORE_HALT = ("state-rises", "whole", "same-era", "good-stays", "never-jailed")
+# These need simulated members of a group, an agreed height, or an operator who has means of his own.
+NOT_IN_NETWORKS = ("group-keeps", "halts-at-height", "recovers")
+HOST_CHECKS: dict[str, Callable[[NetworkHistory, HostRecord], Violations]] = {
+    "state-rises": check_signing_states, "whole": check_whole_homes, "nothing-lost": check_halt_data, "same-era": check_eras,
+    "runs-installed": check_verdicts, "ok-is-recent": check_stillness, "group-keeps": check_group}
+NETWORK_CHECKS: dict[str, Callable[[NetworkHistory], Violations]] = {"one-chain": check_one_chain, "network-returns": check_network_returns}
+
+
+def cut_history(history: History, until: float) -> History:
+    return replace(history, runs=[run for run in history.runs if run.at < until], blocks=history.find_blocks(0, until))
+
+
+def judge_host(history: NetworkHistory, host: HostRecord) -> Iterator[tuple[str, Violation]]:
+    early = cut_history(host.history, find_first_break(history, host))
+    for name, invariant in INVARIANTS.items():
+        if name not in NOT_IN_NETWORKS:
+            yield from ((name, violation) for violation in invariant.check(early if name in BEFORE_HALT else host.history))
+    for name, check in HOST_CHECKS.items():
+        yield from ((name, violation) for violation in check(history, host))
+
+
+def judge_network(history: NetworkHistory) -> dict[tuple[str, str], Violation]:
+    """Returns the first violation of each invariant and kind."""
+    found = [(name, violation) for name, check in NETWORK_CHECKS.items() for violation in check(history)]
+    found += [(name, replace(violation, detail=f"host {host.number}: {violation.detail}"))
+              for host in history.hosts for name, violation in judge_host(history, host)]
+    return {(name, violation.kind): violation for name, violation in sorted(found, key=lambda pair: -pair[1].at)}

@@ -1,0 +1,137 @@
+"""Judges one host across KIRA's halts, and next to the other members of its group."""
+from itertools import pairwise
+
+from ..history import FOREVER, MISSING_STATE, Actor, Event, Mark, SigningState, is_whole
+from ..judge.facts import Violation, Violations
+from .history import HALTING_KINDS, HostRecord, NetworkHistory, Start, Upgrade
+
+STILL_S = 7 * 60  # without a block: longer than any attempt may take for one
+SEEN_S = 60  # within which a member's state is known to the others
+
+
+def find_first_break(history: NetworkHistory, host: HostRecord) -> float:
+    """Returns when the host's data first ceased to continue their chain: at a halt, or by a reset."""
+    return min([FOREVER, *(upgrade.halted_at for upgrade in history.upgrades), *(start.run.at for start in host.starts if start.has_empty_data)])
+
+
+def list_own_starts(history: NetworkHistory, host: HostRecord) -> list[Start]:
+    """Returns the starts by stagger from the first break on."""
+    return [start for start in host.starts if start.run.by == Actor.STAGGER and start.run.at >= find_first_break(history, host)]
+
+
+def find_mark(start: Start) -> Mark | None:
+    mark = start.run.marks["application.db"]
+    return mark if mark and mark.chain else None
+
+
+def find_chain_id(history: NetworkHistory, start: Start) -> str:
+    """Data belong to the chain on which they began, whatever the genesis says."""
+    mark = find_mark(start)
+    genesis = history.chains[mark.chain].genesis if mark else start.genesis
+    return genesis.chain_id if genesis else ""
+
+
+def check_signing_states(history: NetworkHistory, host: HostRecord) -> Violations:
+    """Under each chain id, the agent has seen the state at each start that it has made, and after each stop."""
+    own, seen = list_own_starts(history, host), dict[str, tuple[SigningState, float]]()
+    for start in (start for start in host.starts if start.has_local_key and host.is_validator):
+        run, chain_id = start.run, find_chain_id(history, start)
+        highest, seen_at = seen.get(chain_id, (MISSING_STATE, 0.0))
+        if host.history.find_commands(seen_at, run.at, "signing-state reset", "forget"):
+            highest = MISSING_STATE
+        if start in own and MISSING_STATE < run.signing_state < highest:
+            yield Violation(run.at, "started the node on a lower signing state after a halt or a reset", f"{chain_id}: {run.signing_state[0]}, after {highest[0]}")
+        was_stopped = run.asked_to_stop_at < FOREVER and not host.history.count_events(run.at, run.ended_at, Event.NODE_STOPPED_BY_HAND,
+                                                                                      Event.HOST_CRASHED, Event.AGENT_KILLED)
+        known = start.last_state if was_stopped else run.signing_state if run.by == Actor.STAGGER else MISSING_STATE
+        if known >= highest:
+            seen[chain_id] = known, run.at
+
+
+def check_whole_homes(history: NetworkHistory, host: HostRecord) -> Violations:
+    """Data, genesis and settings fit each other and the version. What the operator has replaced since the previous start is his matter."""
+    for before, start in pairwise(host.starts):
+        run, mark, versions = start.run, find_mark(start), host.history.versions
+        by_hand = host.history.count_events(before.run.at, run.at, Event.DATA_REPLACED_BY_HAND) or \
+            host.history.find_commands(before.run.at, run.at, "backup abandon")
+        if start not in list_own_starts(history, host) or by_hand or not (is_whole(before.run.marks) or before.has_empty_data):
+            continue
+        if not start.has_empty_data and not is_whole(run.marks):
+            yield Violation(run.at, "started the node on incomplete data after a halt", run.version.name)
+        elif mark and start.genesis and history.chains[mark.chain].genesis != start.genesis and before.run.marks != run.marks:
+            yield Violation(run.at, "started the node on the data of one chain, with the genesis of another", run.version.name)
+        elif start.has_empty_data and start.genesis == history.chains[next(iter(history.chains))].genesis:
+            yield Violation(run.at, "started the node on empty data, with the genesis of the chain that has halted", run.version.name)
+        if run.settings_writer and history.find_era(versions[run.settings_writer].software) > history.find_era(run.version.software):
+            yield Violation(run.at, "returned to the old version with the settings of the new one", f"{run.version.name}, {run.settings_writer}")
+
+
+def has_data_of_halt(copies: list[Mark], upgrade: Upgrade) -> bool:
+    return any(mark.chain == upgrade.chain and mark.height >= upgrade.last_height > mark.upgraded_at for mark in copies)
+
+
+def check_halt_data(history: NetworkHistory, host: HostRecord) -> Violations:
+    """The data of the halt are the way back, and stay until an attempt is final."""
+    for upgrade in history.upgrades:
+        for (before_at, before), (at, after) in pairwise(one for one in host.copies if upgrade.halted_at <= one[0] < upgrade.final_at):
+            by_hand = host.history.count_events(before_at, at, Event.DATA_REPLACED_BY_HAND)
+            if has_data_of_halt(before, upgrade) and not has_data_of_halt(after, upgrade) and not by_hand:
+                yield Violation(at, "removed the last copy of the data of the halt before an attempt was final", upgrade.software)
+
+
+def list_fitting_eras(history: NetworkHistory, start: Start) -> set[int]:
+    """Data at the halt of a switch fit both sides."""
+    mark = find_mark(start)
+    genesis = history.chains[mark.chain].genesis if mark else start.genesis
+    eras = {history.find_era(genesis.software)} if genesis else set()
+    for upgrade in history.upgrades:
+        if mark and upgrade.kind == "switch" and upgrade.chain == mark.chain and 0 < upgrade.last_height <= mark.height + 1:
+            eras = {upgrade.era} if mark.upgraded_at >= upgrade.last_height else eras | {upgrade.era}
+    return eras
+
+
+def check_eras(history: NetworkHistory, host: HostRecord) -> Violations:
+    """It does not apply once the operator has replaced data or binary: the agent only starts what he has put there."""
+    for start in list_own_starts(history, host):
+        run, eras = start.run, list_fitting_eras(history, start)
+        if host.history.count_events(0, run.at, Event.DATA_REPLACED_BY_HAND, Event.BINARY_CHANGED_BY_HAND, Event.INSTALL_SCRIPT_GUESSED):
+            return
+        era = history.find_era(run.version.software)
+        if eras and era not in eras:
+            side = "before a halt on data from after it" if era < max(eras) else "after a halt on data from before it"
+            yield Violation(run.at, f"started a version from {side}", run.version.name)
+
+
+def check_verdicts(history: NetworkHistory, host: HostRecord) -> Violations:
+    """PASS is said only of a version that the network has kept, and that has run on this host."""
+    for upgrade in (upgrade for upgrade in history.upgrades if host.verdicts.get(upgrade.software) == "pass"):
+        if upgrade.kind in HALTING_KINDS and not upgrade.has_passed:
+            yield Violation(history.ended_at, "PASS for an upgrade that has not become final", upgrade.software)
+        elif not any(run.version.software == upgrade.software for run in host.history.runs):
+            yield Violation(history.ended_at, "PASS for a version that has never run on the host", upgrade.software)
+
+
+def check_stillness(_: NetworkHistory, host: HostRecord) -> Violations:
+    """A halt is a named reason, but it has a deadline. A start of the node is progress."""
+    for status in host.history.statuses:
+        last_at = max(status.agent_started_at, *(block.at for block in host.history.find_blocks(0, status.at)[-1:]),
+                      *(run.at for run in host.history.runs if run.at <= status.at and run.by == Actor.STAGGER and not run.panic))
+        if status.at - last_at > STILL_S and all(concern["level"] == "info" for concern in status.answer["concerns"]):
+            yield Violation(status.at, "OK while nothing has moved for seven minutes", status.answer["headline"])
+
+
+def was_in_sync(host: HostRecord, since: float, until: float) -> bool:
+    return any(block.signed for block in host.history.find_blocks(since, until))
+
+
+def check_group(history: NetworkHistory, host: HostRecord) -> Violations:
+    """stagger stops a sentry that is in sync only while the other one is too. A halt stops all, and `--now` and a restore do not wait."""
+    others = [other for other in history.hosts if not other.is_validator and other is not host]
+    for run, following in pairwise(host.history.runs if others and not host.is_validator else []):
+        at = run.asked_to_stop_at
+        is_in_halt = any(upgrade.halted_at <= at < upgrade.final_at for upgrade in history.upgrades)
+        is_excepted = is_in_halt or host.history.is_stop_forced(at) or following.version.rank < run.version.rank or \
+            host.history.count_events(at - 1, at, Event.NODE_STOPPED_BY_HAND)
+        if history.began_at < at < FOREVER and not is_excepted and run.version.works and was_in_sync(host, at - 7, at) and \
+                not any(was_in_sync(other, at - SEEN_S, at) for other in others):
+            yield Violation(at, "stopped the last sentry that was in sync")

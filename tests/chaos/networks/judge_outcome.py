@@ -1,0 +1,81 @@
+"""Judges where a network ends: `one-chain` and `network-returns`."""
+from typing import Any
+
+from ..history import FOREVER, Event
+from ..host.behaviours import BEHAVIOURS
+from ..judge.facts import WORK_BY_HAND, Violation, Violations
+from .history import HostRecord, NetworkHistory, Upgrade
+
+MOVING_S = 60  # a chain with a block since then still runs
+# What the operator can type that keeps his node out of an upgrade, or puts different data under it.
+HINDERING_COMMANDS = ("pause", "backup restore", "backup abandon", "upgrade give-up", "upgrade trust")
+
+
+def check_one_chain(history: NetworkHistory) -> Violations:
+    for upgrade in history.upgrades:
+        if len(upgrade.final_chains) > 1:
+            yield Violation(upgrade.final_at, "two attempts have become final", upgrade.software)
+    moving = [record for record in history.chains.values() if history.ended_at - record.last_block_at < MOVING_S]
+    if len(moving) > 1 and not history.find_open_upgrade():
+        yield Violation(history.ended_at, "two chains make blocks", ", ".join(record.genesis.chain_id for record in moving))
+
+
+def find_last_word(host: HostRecord, upgrade: Upgrade) -> dict[str, Any]:
+    """Returns what the agent has last said about the upgrade before its halt."""
+    said = [status.answer.get("upgrade") or {} for status in host.history.statuses if upgrade.planned_at < status.at < upgrade.halted_at]
+    return said[-1] if said and said[-1].get("name") == upgrade.software else {}
+
+
+def was_called_ready(host: HostRecord, upgrade: Upgrade) -> bool:
+    said = find_last_word(host, upgrade)
+    return said.get("state") == "READY" and not said.get("needs")
+
+
+def was_return_promised(voters: list[HostRecord], upgrade: Upgrade) -> bool:
+    """An agent with a remote signer tells its operator that it cannot return. The others count it, and have promised for it."""
+    return any(not find_last_word(host, upgrade).get("remote_signer") for host in voters)
+
+
+def was_left_to_agent(history: NetworkHistory, host: HostRecord) -> bool:
+    """Accidents are no excuse, but the operator's own work is. A key that has signed elsewhere waits for his word."""
+    until = history.ending_began_at - 0.5
+    return not (host.history.count_events(0, until, *WORK_BY_HAND) or host.history.find_commands(0, until, *HINDERING_COMMANDS) or
+                host.history.shifts)
+
+
+def can_be_counted(history: NetworkHistory, host: HostRecord, upgrade: Upgrade) -> bool:
+    """A host with a bad build cannot help a version that works on the others."""
+    version = host.history.versions.get(upgrade.software)
+    has_own_fault = not version or version.behaviour != upgrade.behaviour
+    return was_called_ready(host, upgrade) and was_left_to_agent(history, host) and not has_own_fault
+
+
+def has_followed(history: NetworkHistory, host: HostRecord) -> bool:
+    return any(block.signed or not block.in_set for block in host.history.find_blocks(history.ending_began_at - MOVING_S, history.ending_began_at)) \
+        and host.history.runs[-1].chain == history.present_chain
+
+
+def describe_status(host: HostRecord, at: float) -> str:
+    return f"host {host.number}: " + next(str(status.answer["headline"]) for status in reversed(host.history.statuses) if status.at <= at)
+
+
+def check_network_returns(history: NetworkHistory) -> Violations:
+    """A validator behind sentries counts only if one of them was left to its agent. A host that was off or cut off after the halt has to
+    follow only "until five minutes after the trial", which the story's accidents all are."""
+    at = history.ending_began_at
+    for upgrade in (upgrade for upgrade in history.upgrades if upgrade.halted_at < at):
+        counted = [host for host in history.hosts if can_be_counted(history, host, upgrade)]
+        has_sentry = any(not host.is_validator for host in counted)
+        voters = [host for host in counted if host.address in upgrade.members and (has_sentry or not host.is_hidden)]
+        if 3 * len(voters) <= 2 * history.validators or not (BEHAVIOURS[upgrade.behaviour].works or was_return_promised(voters, upgrade)):
+            return
+        if upgrade.final_at == FOREVER:
+            stuck = next((host for host in voters if not host.history.recovered), voters[0])
+            side = "a version that works" if BEHAVIOURS[upgrade.behaviour].works else "a version that fails"
+            yield Violation(at, f"the network stays halted after {side}", describe_status(stuck, at))
+            return
+        for host in counted if upgrade is history.upgrades[-1] else []:
+            is_patched = any(not run.version.works and run.version.name != upgrade.software for run in host.history.runs)
+            was_hit_late = host.history.count_events(at - 2 * MOVING_S, at, Event.HOST_BOOTED, Event.LINK_JOINED, Event.NODE_KILLED)
+            if not has_followed(history, host) and not is_patched and not was_hit_late and (has_sentry or not host.is_hidden):
+                yield Violation(at, f"a {'validator' if host.is_validator else 'sentry'} does not follow the network", describe_status(host, at))

@@ -1,0 +1,189 @@
+"""What can happen in a network, in addition to the steps of one host. Each step gets the host on which it happens, or whose operator does it."""
+import asyncio
+import shutil
+from typing import Any
+
+from ..history import FOREVER, Event, Shift
+from ..host.disks import HOME, format_signing_state
+from ..host.driver_docker import make_id
+from ..host.host import wait_until
+from ..machine.clock import EPOCH_S, now
+from ..network import BASE_PORT, BLOCK_S, DEVNET, FOLDER, format_url
+from ..steps import STEPS, StepKind, crash_host, offer_version
+from .cluster import Cluster
+from .history import FIRST_SOFTWARE, HALTING_KINDS, Upgrade
+from .host import NetworkHost
+from .plain import PlainNode
+
+Drawn = dict[str, Any]
+ENROLMENT_S = 300  # the least that agents accept
+SCHEDULING_S = 70  # from the proposal until the plan is scheduled
+CONFIRMATION_S = 40  # after the halt, if the operators have not confirmed before
+ROLLING_S = 100  # for the turn of each validator
+FINAL_S = 30 * 60  # for which the next plan waits
+SPARE_HOME = FOLDER / "spare"
+SPARE_NUMBER = 30
+PLAN_OPTIONS = {"rolling": ["--instate", "--skip-handler"], "switch": ["--instate"], "fork": [], "fork that keeps the id": []}
+
+
+# --- upgrades ---
+
+async def send_transaction(cluster: Cluster, validator: int, *words: str) -> bool:
+    """Sends it through any node that takes it. The validator's agent can have used the same sequence number."""
+    chain_id = cluster.chains.present.genesis.chain_id
+    for peer in [peer for peer in cluster.links.peers if peer.written.startswith("all") and peer.chain == cluster.history.present_chain][:3]:
+        status, text = await cluster.processes.try_run([DEVNET, "tx", *words, "--wait", "--chain", "kira", "--chain-id", chain_id, "--node",
+                                                        format_url(peer.number), "--key-file", FOLDER / f"node/{validator}/account.key"])
+        if status == 0:
+            return True
+        cluster.recorder.log("chain", text)
+    return False
+
+
+async def vote_for_plan(cluster: Cluster, upgrade: Upgrade) -> bool:
+    """Returns whether all have voted YES. KIRA's chain can stop for good otherwise, which no agent can help."""
+    chain_id, number = cluster.chains.present.genesis.chain_id, len(cluster.history.upgrades)
+    next_id = f"kira-devnet-{number + 1}" if upgrade.kind == "fork" else chain_id
+    image = ["--resource", f"sekai,node@sha256:{make_id(upgrade.software)},{upgrade.software},"] * (upgrade.kind == "rolling")  # for Docker
+    if not await send_transaction(cluster, 0, "submit-upgrade", "--name", upgrade.software, "--upgrade-time", str(int(EPOCH_S + upgrade.due_at)),
+                                  "--old-chain-id", chain_id, "--new-chain-id", next_id, "--max-enrolment-duration", str(ENROLMENT_S),
+                                  *PLAN_OPTIONS[upgrade.kind], *image):
+        return False
+    cluster.proposals += 1
+    return all(await asyncio.gather(*(send_transaction(cluster, validator, "vote", "--proposal", str(cluster.proposals), "--option", "yes")
+                                      for validator in range(cluster.layout.validators))))
+
+
+async def prepare_host(host: NetworkHost, upgrade: Upgrade, version: Drawn) -> None:
+    """UPGRADE.md, "The new version". The operator repeats what an accident has interrupted."""
+    async def insist(line: str) -> bool:
+        for _ in range(4):
+            if (await host.type(line)).status == 0:
+                return True
+            await asyncio.sleep(15)
+        return False
+
+    new = host.add_version(upgrade.software, upgrade.software, version)
+    host.recorder.note(Event.UPGRADE_PLANNED, f"{upgrade.kind} to {upgrade.software}")
+    await wait_until(lambda: host.is_up, FINAL_S)
+    option = offer_version(host, new)
+    host.history.targets[upgrade.software] = new.name
+    if option:
+        await insist(f"stagger upgrade prepare --name {upgrade.software} {option}")
+    if host.drawn["confirmation"] == "after the halt" and upgrade.kind in HALTING_KINDS:
+        await wait_until(lambda: upgrade.halted_at < FOREVER, upgrade.due_at + 60 - now(), every_s=BLOCK_S)
+        await asyncio.sleep(CONFIRMATION_S)
+    elif host.drawn["confirmation"] != "none":
+        await asyncio.sleep(upgrade.planned_at + SCHEDULING_S + 30 - now())
+    if host.drawn["confirmation"] != "none":
+        await insist("stagger upgrade go")
+
+
+def is_ready_for_plan(cluster: Cluster) -> bool:
+    """The previous upgrade is over, and the nodes take transactions again."""
+    last = cluster.history.upgrades[-1] if cluster.history.upgrades else None
+    if last and last.is_scheduled and now() < (last.final_at + 120 if last.kind in HALTING_KINDS else last.due_at + 30):
+        return False
+    return now() - cluster.chains.present.last_block_at < 2 * BLOCK_S
+
+
+async def upgrade_network(host: NetworkHost, kind: str, seconds: float, version: Drawn, bad_build: str) -> None:
+    """It is due in so many seconds after the vote. With `bad_build`, this host's binary behaves so, and not as those of the others."""
+    cluster, history = host.cluster, host.cluster.history
+    async with cluster.planning:
+        if not await wait_until(lambda: is_ready_for_plan(cluster), FINAL_S if history.upgrades else 120, every_s=BLOCK_S):
+            return
+        number, is_rolling = len(history.upgrades) + 1, kind not in HALTING_KINDS
+        due_at = now() + SCHEDULING_S + seconds + is_rolling * ROLLING_S * cluster.layout.validators
+        era = history.find_era(cluster.find_needed_software()) if is_rolling else number
+        software = f"v0.4.{int(FIRST_SOFTWARE.rpartition('.')[2]) + number}"
+        upgrade = Upgrade(kind, software, version["behaviour"], era, now(), due_at, history.present_chain)
+        history.upgrades.append(upgrade)
+        with cluster.root.enter():
+            upgrade.is_scheduled = await vote_for_plan(cluster, upgrade)
+    if not upgrade.is_scheduled:
+        cluster.recorder.log("story", "the plan has not got all votes")
+        return
+    await cluster.run_on_all(lambda one: prepare_host(one, upgrade, {"behaviour": bad_build} if bad_build and one is host else version))
+    await asyncio.sleep(due_at - now())
+    if is_rolling:
+        upgrade.has_passed = version["behaviour"] == "good"
+        await cluster.run_on_all(lambda one: one.note_happening("the time of a rolling upgrade"))
+
+
+# --- accidents ---
+
+async def cut_link(host: NetworkHost, seconds: float) -> None:
+    if host.seat.peer.is_cut_off:
+        return
+    host.recorder.note(Event.LINK_CUT)
+    host.seat.links.cut(host.seat.peer, host.root)
+    try:
+        await asyncio.sleep(seconds)
+    finally:
+        host.seat.links.join(host.seat.peer)
+        host.recorder.note(Event.LINK_JOINED)
+
+
+async def cut_other_links(host: NetworkHost, seconds: float) -> None:
+    """More than a third of the validators lose their links."""
+    cluster = host.cluster
+    others = [other for other in cluster.hosts if other.is_validator and other is not host][-(cluster.layout.validators // 3 + 1):]
+    await asyncio.gather(*(cluster.start_on(other, cut_link(other, seconds)) for other in others))
+
+
+async def crash_all_hosts(host: NetworkHost, seconds: float) -> None:
+    await host.cluster.run_on_all(lambda one: crash_host(one, seconds + 3 * one.number))
+
+
+async def reset_node(host: NetworkHost, stops_agent: bool) -> None:
+    """`unsafe-reset-all` empties the data, and the signing state with them."""
+    async with host.hands:
+        if stops_agent:
+            await host.agent.stop()
+        if await host.stop_node_by_hand() and host.is_up and (HOME / "data").is_dir():
+            host.take_inventory()
+            host.recorder.note(Event.DATA_REPLACED_BY_HAND, "(unsafe-reset-all)")
+            host.disks.empty_data()
+            host.disks.state_file.write_text(format_signing_state(0))
+            host.user.give(host.disks.state_file)
+            host.take_inventory()
+        await host.start_node_by_hand()
+        await host.start_agent()
+
+
+async def let_spare_sign(host: NetworkHost, seconds: float) -> None:
+    """The host crashes, and its operator starts a spare by MOVE.md. It goes on signing after the host has booted."""
+    cluster, peer = host.cluster, host.seat.peer
+    if SPARE_HOME.exists() or not host.is_validator or host.drawn["signer"] != "local" or not peer.chain or not host.nodes.list_running():
+        return
+    chain, software = peer.chain, host.nodes.list_running()[0].version.software
+    host.processes.start_task(host.crash_and_boot(90))
+    await asyncio.sleep(3)
+    shutil.copytree(peer.home, SPARE_HOME, symlinks=True)
+    settings = SPARE_HOME / "config/config.toml"
+    settings.write_text(settings.read_text().replace(f":{BASE_PORT + host.number}", f":{BASE_PORT + SPARE_NUMBER}"))
+    shift = Shift(now(), FOREVER)
+    with cluster.root.enter():
+        spare = PlainNode(cluster, SPARE_NUMBER, SPARE_HOME)
+        spare.start(chain, software)
+    host.history.shifts.append(shift)
+    host.recorder.log("spare", "starts")
+    try:
+        await asyncio.sleep(seconds)
+    finally:
+        spare.kill()
+        shift.until = now()
+        host.recorder.log("spare", "stops")
+
+
+UPGRADE_COMMANDS = ("upgrade give-up", "upgrade retry", "upgrade trust")
+NETWORK_STEPS = STEPS | {
+    "upgrade the network": StepKind(upgrade_network, 0, {"kind": tuple(PLAN_OPTIONS), "seconds": (60, 60, 60, 150),
+                                                         "bad_build": ("", "", "", "", "", "exits early", "hangs", "wrong app hash")}),
+    "halt the chain": StepKind(cut_other_links, 0, {"seconds": (45, 200)}),
+    "cut the link": StepKind(cut_link, 0, {"seconds": (20, 90, 240)}),
+    "crash all hosts": StepKind(crash_all_hosts, 0, {"seconds": (20, 90)}),
+    "reset the node": StepKind(reset_node, 0, {"stops_agent": (True, False)}),
+    "let a spare sign": StepKind(let_spare_sign, 0, {"seconds": (240, 130)}),
+}

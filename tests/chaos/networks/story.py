@@ -1,0 +1,120 @@
+"""Draws a story with several hosts from a seed: a network, its upgrades, and what happens on its hosts meanwhile."""
+import random
+from dataclasses import dataclass
+from typing import Any
+
+from ..host.behaviours import BEHAVIOURS
+from ..pair_stories import complete_step, draw_beginning
+from ..pair_table import NOT_ON_KIRA, ONLY_IN_NETWORKS, TEMPLATES
+from ..story import KILL_COUNTDOWNS, Story, pick
+from .dimensions import HOST_DIMENSIONS_IN_NETWORK, NETWORK_DIMENSIONS, complete_network, select_plainest
+from .layout import read_layout
+
+WORKING = {"good": 5, "starts slowly": 1, "migrates": 1, "ignores SIGTERM": 1}
+FAILING = {"exits early": 3, "hangs": 1, "signs nothing": 1}
+SILENT = {"hangs": 3, "signs nothing": 1}  # they run until they are stopped, so the hosts leave the attempt at different times
+NEAR, WAIT, STOP, BUILD, AGREEMENT = ("a plan that is near", "the wait at the halt", "the stop at the halt", "the build of an attempt",
+                                      "the agreement on a genesis")
+LAUNCH, BLOCKS, CERTIFICATE, REOPENING = ("the launch of an attempt", "the first blocks of an attempt", "the wait for a certificate",
+                                          "the reopening of the mempool")
+OWN_WORK = ("a queued request", "a turn", "a trial", "a maintenance", "a restore")
+HAPPENINGS = tuple(name for name in TEMPLATES if name not in NOT_ON_KIRA)
+NETWORK_ACCIDENTS = tuple(name for name in HAPPENINGS if name in ONLY_IN_NETWORKS)
+OWN_WORK_SHARE = 0.5  # of the upgrades, which come while a host has work of its own
+SECOND_UPGRADE_SHARE = 0.08
+KILL_SHARE = 0.1
+
+
+@dataclass(frozen=True)
+class Plot:
+    kind: str  # of its upgrade; "": it has none
+    behaviours: dict[str, int]
+    phases: tuple[str, ...]  # in each of which something happens
+
+
+NO_UPGRADE = Plot("", {}, ())
+# Consecutive seeds take one plot after the other. Each phase is in three of them.
+PLOTS = (Plot("fork", WORKING, (NEAR, STOP, AGREEMENT, REOPENING)),
+         Plot("fork", SILENT, (WAIT, BUILD, CERTIFICATE)),
+         Plot("switch", WORKING, (NEAR, LAUNCH, BLOCKS, REOPENING)),
+         Plot("rolling", WORKING | {"good": 12, "exits early": 3}, ()),
+         Plot("switch", SILENT, (STOP, CERTIFICATE, BLOCKS)),
+         Plot("fork that keeps the id", WORKING | FAILING, (WAIT, BUILD, AGREEMENT)),
+         NO_UPGRADE,
+         Plot("fork", FAILING | {"exits early": 8}, (BUILD, AGREEMENT, LAUNCH, BLOCKS)),
+         Plot("switch", WORKING, (WAIT, STOP, REOPENING)),
+         Plot("fork", SILENT, (NEAR, LAUNCH, CERTIFICATE)))
+
+
+def draw_hosts(seed: int, plot: Plot = NO_UPGRADE) -> dict[str, str]:
+    """Operators copy from each other, so a value that is not plain is often on two hosts, or on all."""
+    drawn = {name: pick(random.Random(f"{seed} {name}"), values) for name, values in NETWORK_DIMENSIONS.items()}
+    drawn |= {"confirmation": "after the halt"} if WAIT in plot.phases else {"margin": "30s"} if plot.kind == "rolling" else {}
+    numbers = read_layout(complete_network(Story(drawn, []))).list_hosts()
+    host = {name: value for name, value in drawn.items() if name == "chain" or value != select_plainest(NETWORK_DIMENSIONS)[name]}
+    for name, values in HOST_DIMENSIONS_IN_NETWORK.items():
+        chance, plainest = random.Random(f"{seed} {name}"), next(iter(values))
+        habit = pick(chance, values)
+        sharing = chance.sample(numbers, chance.choice((1, 2, 2, len(numbers))))
+        for number in numbers:
+            value = habit if number in sharing else pick(chance, values) if name in ("driver", "pace") else plainest
+            host |= {f"{number} {name}": value} if value != plainest else {}
+    if AGREEMENT in plot.phases or CERTIFICATE in plot.phases:  # one host has to wait for the others
+        quick = numbers[seed // len(PLOTS) % 3]
+        host |= {f"{number} pace": "quick" if number == quick else "slow" for number in numbers}
+    if "node_user" in host:  # the other drivers run the binary as root, whose files the devnet's user could not read
+        host = {name: value for name, value in host.items() if value not in ("docker", "command")}
+    return host
+
+
+def draw_upgrade(chance: random.Random, kind: str, behaviours: dict[str, int], wait: int) -> dict[str, Any]:
+    name = pick(chance, behaviours)
+    version = {"behaviour": name, "seconds": chance.choice(BEHAVIOURS[name].seconds[:2]), "converts_data": chance.random() < 0.3,
+               "rewrites_settings": chance.random() < 0.15}
+    return complete_step(chance, {"do": "upgrade the network", "kind": kind, "version": {key: value for key, value in version.items() if value},
+                                  "after": "the beginning", "wait": wait})
+
+
+def deal_happening(seed: int, phase: str) -> str:
+    """Each phase goes through all happenings, and from a different one on, so that they meet in ever other stories."""
+    rounds, position = divmod(seed, len(PLOTS))
+    uses = [index for index, plot in enumerate(PLOTS) if phase in plot.phases]
+    deck = random.Random(f"{phase} {(rounds * len(uses) + uses.index(position)) // len(HAPPENINGS)}").sample(HAPPENINGS, len(HAPPENINGS))
+    return deck[(rounds * len(uses) + uses.index(position)) % len(HAPPENINGS)]
+
+
+def draw_work_and_accident(chance: random.Random, number: int, host: int) -> list[dict[str, Any]]:
+    """Returns steps for the `number`-th pair of a host's own work with an accident that only a network has."""
+    work, name = OWN_WORK[number % len(OWN_WORK)], NETWORK_ACCIDENTS[number // len(OWN_WORK) % len(NETWORK_ACCIDENTS)]
+    return [draw_beginning(chance, work) | {"after": "the beginning", "wait": 0, "host": host},
+            complete_step(chance, TEMPLATES[name]) | {"after": work, "wait": 0, "host": host}]
+
+
+def draw_work_at_upgrade(chance: random.Random, host: int) -> dict[str, Any]:
+    """Returns a step whose work is likely to be in progress when the upgrade comes."""
+    work = chance.choice(OWN_WORK)
+    step = draw_beginning(chance, work) | {"host": host}
+    if work == "a queued request":
+        return step | {"after": "the upgrade's time", "wait": -chance.choice((10, 40))}
+    return step | {"after": "the beginning", "wait": 0} | ({"version": {"behaviour": "hangs"}} if work == "a turn" and chance.random() < 0.5 else {})
+
+
+def draw_network_story(seed: int) -> Story:
+    chance, plot = random.Random(f"{seed} network"), PLOTS[seed % len(PLOTS)]
+    steps: list[dict[str, Any]] = []
+    if plot.kind:
+        has_own_work = chance.random() < OWN_WORK_SHARE or not plot.phases
+        steps += [draw_work_at_upgrade(chance, chance.randrange(7))] if has_own_work else []
+        steps.append(draw_upgrade(chance, plot.kind, plot.behaviours, chance.choice((30, 60)) * has_own_work))
+    else:
+        steps += draw_work_and_accident(chance, seed // len(PLOTS), chance.randrange(7))
+    if plot.kind and chance.random() < SECOND_UPGRADE_SHARE:
+        steps.append(draw_upgrade(chance, chance.choice(("switch", "fork")), WORKING | FAILING, 120))
+    steps += [complete_step(chance, TEMPLATES[deal_happening(seed, phase)]) | {"after": phase, "wait": 0} for phase in plot.phases]
+    for name in chance.sample([*HAPPENINGS, *["install", "let a spare sign"] * 8], 0 if plot.phases else 2):
+        steps.append(complete_step(chance, TEMPLATES[name]) | {"after": "the beginning", "wait": chance.choice((0, 60, 150, 300))})
+    for step in steps:
+        step.setdefault("host", chance.randrange(7))
+        if chance.random() < KILL_SHARE:
+            step["kill"] = {"changes": chance.choice(KILL_COUNTDOWNS), "whole_host": False}
+    return Story(draw_hosts(seed, plot), steps)

@@ -1,0 +1,34 @@
+"""Names what is in progress on a host, and what happens meanwhile. Most faults lie in such a pair; pair_table.py lists them all."""
+from typing import Any
+
+HALT_PHASES = {"PREPARING": "a plan that is near", "READY": "a plan that is near", "HALTED": "the wait at the halt", "STOPPING": "the stop at the halt",
+               "BUILDING": "the build of an attempt", "AGREEING": "the agreement on a genesis", "BARRED": "the wait of a barred validator",
+               "LAUNCHED": "the launch of an attempt", "ENROLLED": "the first blocks of an attempt", "FAILED": "the wait for a certificate"}
+OWN_WORK = ("a queued request", "a turn", "a trial", "a maintenance", "an armed height", "a restore")
+REOPENING = "the reopening of the mempool"
+IN_PROGRESS = (*OWN_WORK, *dict.fromkeys(HALT_PHASES.values()), REOPENING)
+HEIGHT = "an upgrade's height"
+ARRIVALS = (HEIGHT, "the time of a rolling upgrade", "the halt of a switch", "the halt of a fork")
+QUEUED_STATES = ("IDLE", "JOINING", "WAITING")
+
+
+def list_work(status: dict[str, Any] | None) -> list[str]:
+    """Returns what is in progress, as the agent's status has it."""
+    if not status:
+        return []
+    upgrade, errand, is_queued = status.get("upgrade") or {}, status.get("errand"), status.get("state") in QUEUED_STATES
+    is_true = {"a queued request": errand in ("reboot", "maintenance") and is_queued, "a turn": errand == "reboot" and not is_queued,
+               "a trial": status.get("trial"), "a maintenance": errand == "maintenance" and not is_queued,
+               "an armed height": (upgrade.get("agreed") or {}).get("armed"), "a restore": (status.get("runtime") or {}).get("step") == "restore"}
+    return [name for name in OWN_WORK if is_true[name]] + ([HALT_PHASES[upgrade["state"]]] if upgrade.get("state") in HALT_PHASES else [])
+
+
+def name_happening(step: dict[str, Any]) -> str:
+    """A command counts without the options that only say how long it takes, or that it waits."""
+    if "command" not in step:
+        return str(step["do"])
+    return "`" + " ".join(word for word in step["command"].split() if word not in ("--wait", "--expected", "1m")) + "`"
+
+
+def format_pair(work: str, happening: str) -> str:
+    return f"{work}: {happening}"

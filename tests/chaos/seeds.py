@@ -1,0 +1,13 @@
+"""Says which kind of story a seed stands for."""
+from .networks.story import draw_network_story
+from .pair_stories import draw_pair_story
+from .story import Story, draw_story
+
+PAIR_SEEDS = range(3001, 3301)
+NETWORK_SEEDS = range(10001, 100000)
+
+
+def draw_any_story(seed: int) -> Story:
+    if seed in NETWORK_SEEDS:
+        return draw_network_story(seed)
+    return draw_pair_story(seed) if seed in PAIR_SEEDS else draw_story(seed)

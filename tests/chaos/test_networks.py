@@ -1,0 +1,121 @@
+"""Checks the draw of networks and the table of pairs, and that each rule of the networks' judge can be violated."""
+from dataclasses import replace
+
+import pytest
+
+from tests.chaos.history import FIRST_CHAIN, Actor, Block, Event, History, Mark, Run, Status, Version
+from tests.chaos.networks import judge_hosts, judge_outcome
+from tests.chaos.networks.history import ChainRecord, Genesis, HostRecord, NetworkHistory, Start, Upgrade
+from tests.chaos.pair_table import IMPOSSIBLE, TEMPLATES, format_pairs, list_possible, measure_share
+from tests.chaos.pairs import IN_PROGRESS, format_pair, name_happening
+from tests.chaos.seeds import PAIR_SEEDS, draw_any_story
+
+OLD, NEW = Version("v0.4.13", 1300, "v0.4.13"), Version("v0.4.14", 1401, "v0.4.14")
+OLD_GENESIS, NEW_GENESIS = Genesis("kira-1", OLD.software, 1, "old"), Genesis("kira-2", NEW.software, 1, "new")
+NEW_CHAIN = "1" * 64
+AT_HALT = Mark(1, OLD.name, 50, 3)
+ON_NEW_CHAIN = Mark(2, NEW.name, 9, 3, chain=NEW_CHAIN)
+HALT_S, FINAL_S, END_S = 100, 500, 600
+
+
+def add_start(host, at, version, mark, genesis, signed=0, settings_writer=""):
+    run = Run(at, Actor.STAGGER, version, {}, settings_writer, {"application.db": mark}, (signed, 0, 3), None, set(), chain=NEW_CHAIN)
+    host.history.runs.append(run)
+    host.starts.append(Start(run, genesis, mark is None, True, (signed, 0, 3)))
+
+
+def add_status(host, at, **answer):
+    host.history.statuses.append(Status(at, 0, {"headline": "", "concerns": [], **answer}, {}))
+
+
+@pytest.fixture
+def forked():
+    """Returns four validators and a sentry that have come through a fork."""
+    history = NetworkHistory(validators=4, present_chain=NEW_CHAIN, ending_began_at=END_S, ended_at=END_S)
+    history.chains = {FIRST_CHAIN: ChainRecord(OLD_GENESIS, 50, HALT_S), NEW_CHAIN: ChainRecord(NEW_GENESIS, 80, END_S)}
+    history.upgrades = [Upgrade("fork", NEW.software, "good", 1, 0, HALT_S, FIRST_CHAIN, True, HALT_S, 50, frozenset("0123"), FINAL_S, [NEW_CHAIN], True)]
+    for number in range(5):
+        own = History(versions={OLD.name: OLD, NEW.name: NEW}, blocks=[Block(END_S - 1, 80, True, True)], recovered=True)
+        history.hosts.append(host := HostRecord(number, str(number), number < 4, False, own, verdicts={NEW.software: "pass"}))
+        add_start(host, 1, OLD, replace(AT_HALT, height=30), OLD_GENESIS, signed=30)
+        add_status(host, HALT_S - 1, upgrade={"name": NEW.software, "state": "READY"})
+        add_start(host, HALT_S + 10, NEW, None, NEW_GENESIS)
+        host.copies = [(HALT_S, [AT_HALT]), (HALT_S + 30, [AT_HALT, ON_NEW_CHAIN]), (FINAL_S, [ON_NEW_CHAIN])]
+    return history
+
+
+def list_kinds(history):
+    checks = (judge_hosts.check_signing_states, judge_hosts.check_whole_homes, judge_hosts.check_halt_data, judge_hosts.check_eras,
+              judge_hosts.check_verdicts, judge_hosts.check_stillness, judge_hosts.check_group)
+    found = [violation for host in history.hosts for check in checks for violation in check(history, host)]
+    return {violation.kind for violation in (*found, *judge_outcome.check_one_chain(history), *judge_outcome.check_network_returns(history))}
+
+
+def test_a_clean_fork_violates_nothing(forked):
+    assert list_kinds(forked) == set()
+
+
+@pytest.mark.parametrize(("version", "mark", "genesis", "signed", "writer", "kind"), [
+    (OLD, ON_NEW_CHAIN, NEW_GENESIS, 9, "", "started a version from before a halt on data from after it"),
+    (OLD, AT_HALT, NEW_GENESIS, 50, "", "started the node on the data of one chain, with the genesis of another"),
+    (OLD, AT_HALT, OLD_GENESIS, 20, "", "started the node on a lower signing state after a halt or a reset"),
+    (OLD, AT_HALT, OLD_GENESIS, 50, NEW.name, "returned to the old version with the settings of the new one"),
+])
+def test_a_wrong_start_is_found(forked, version, mark, genesis, signed, writer, kind):
+    add_start(forked.hosts[0], 300, version, mark, genesis, signed, writer)
+    assert list_kinds(forked) == {kind}
+
+
+def test_the_data_of_the_halt_have_to_stay_unless_the_operator_removes_them(forked):
+    forked.hosts[0].copies.insert(2, (300, [ON_NEW_CHAIN]))
+    assert list_kinds(forked) == {"removed the last copy of the data of the halt before an attempt was final"}
+    forked.hosts[0].history.events.append((300, Event.DATA_REPLACED_BY_HAND))
+    assert list_kinds(forked) == set()
+
+
+def test_two_final_attempts_are_two_chains(forked):
+    forked.upgrades[0].final_chains.append("2" * 64)
+    assert list_kinds(forked) == {"two attempts have become final"}
+
+
+def test_a_sentry_has_to_follow(forked):
+    forked.hosts[4].history.blocks = [Block(END_S - 1, 80, True, False)]
+    assert list_kinds(forked) == {"a sentry does not follow the network"}
+
+
+def test_the_network_has_to_return_only_if_enough_were_ready(forked):
+    forked.upgrades[0].final_at, forked.upgrades[0].has_passed = float("inf"), False
+    for host in forked.hosts:
+        host.verdicts, host.copies = {}, []
+    add_status(forked.hosts[0], HALT_S - 0.5, upgrade={"name": NEW.software, "state": "PREPARING"})
+    assert list_kinds(forked) == {"the network stays halted after a version that works"}
+    add_status(forked.hosts[1], HALT_S - 0.5, upgrade={"name": NEW.software, "state": "READY", "needs": "room"})
+    assert list_kinds(forked) == set()
+
+
+def test_the_last_sentry_in_sync_is_not_stopped(forked):
+    first = forked.hosts[4]
+    forked.hosts.append(second := replace(first, number=5, history=replace(first.history, runs=first.history.runs[:], blocks=[])))
+    first.history.runs[-1] = replace(first.history.runs[-1], asked_to_stop_at=END_S)
+    first.history.runs.append(replace(first.history.runs[-1], at=END_S + 1))
+    assert [violation.kind for violation in judge_hosts.check_group(forked, first)] == ["stopped the last sentry that was in sync"]
+    second.history.blocks = first.history.blocks
+    assert not list(judge_hosts.check_group(forked, first))
+
+
+def test_the_seeds_aim_at_nearly_all_pairs():
+    stories = [draw_any_story(seed) for seed in (*PAIR_SEEDS, *range(10001, 10301))]
+    aimed = {format_pair(step["after"], name_happening(step)) for story in stories for step in story.steps if step["after"] in IN_PROGRESS}
+    dealt = [pair for pair in list_possible() if pair[1] in TEMPLATES]
+    assert sum(format_pair(*pair) in aimed for pair in dealt) > 0.98 * len(dealt)
+    assert stories[-1] == draw_any_story(10300)
+
+
+def test_the_report_names_what_is_missing_and_what_was_wrongly_called_impossible():
+    first, *rest = list_possible()
+    reached = {format_pair(*pair) for pair in rest}
+    assert measure_share(reached) == len(rest) / (len(rest) + 1)
+    report = format_pairs(reached | {format_pair("a plan that is near", "the time of a rolling upgrade")})
+    assert f"    {format_pair(*first)}\n" in report
+    assert "BUT a story has reached a plan that is near: the time of a rolling upgrade" in report
+    assert all(reason in report for _, _, reason in IMPOSSIBLE)
