@@ -173,7 +173,6 @@ add_library(stagger_sim STATIC
     devnet/node/http.c
     devnet/node/ledger.c
     devnet/node/node.c
-    devnet/node/peers.c
     devnet/node/pool.c
     devnet/node/rpc.c
     devnet/node/rpc_args.c
@@ -184,6 +183,7 @@ add_library(stagger_sim STATIC
     devnet/node/rpc_tx.c
     devnet/node/signer.c
     devnet/options.c
+    devnet/peers.c
     devnet/port.c
     devnet/program.c
     devnet/public.c

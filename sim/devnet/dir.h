@@ -176,6 +176,9 @@ struct devnet_node {              /* what a node is started with; all borrowed *
 };
 int devnet_node_main(const struct devnet_node *node);
 
+/* Returns whether `software` is this version, or a build of it that is broken on purpose (node/fault.h). */
+bool devnet_is_build_of(const char *software, const char *version);
+
 /* Prints what `export` does: the state behind this height; 0: behind the last block that was executed on the home's data. */
 int devnet_node_export(const struct devnet_dir *dir, const char *home, int64_t height);
 

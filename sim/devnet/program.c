@@ -9,8 +9,7 @@
 #include <unistd.h>
 
 #include "sim/devnet/internal.h"
-#include "sim/devnet/node/fault.h"
-#include "sim/devnet/node/peers.h"
+#include "sim/devnet/peers.h"
 
 #define WORDS_MAX 3
 
@@ -89,10 +88,7 @@ static bool accepts_genesis_version(const struct invocation *call, const json_t 
 {
     const json_t *upgrade = json_object_get(json_object_get(genesis, "app_state"), "upgrade");
     const char *version = json_string_value(json_object_get(upgrade, "version"));
-    if (is_dcl(call) || !version || strncmp(version, call->version, strlen(version)) != 0)
-        return is_dcl(call);
-    const char *rest = call->version + strlen(version);
-    return *rest == '\0' || (*rest == '-' && node_fault_of(rest).kind != FAULT_NONE);
+    return is_dcl(call) || (version && devnet_is_build_of(call->version, version));
 }
 
 /* Returns the message with which the real binary would refuse to start a chain from this genesis,

@@ -38,8 +38,8 @@ def draw_pair_story(seed: int) -> Story:
     """Consecutive seeds take one pair after the other. A second happening is drawn freely."""
     chance, work = random.Random(f"{seed} pair"), OWN_WORK[seed % len(OWN_WORK)]
     names = HAPPENINGS[seed // len(OWN_WORK) % len(HAPPENINGS)], chance.choice(HAPPENINGS)
-    steps = [draw_beginning(chance, work) | {"after": "time", "wait": 0},
-             *(draw_happening(chance, name) | {"after": work, "wait": 0} for name in names)]
+    steps: list[dict[str, Any]] = [draw_beginning(chance, work) | {"after": "time", "wait": 0},
+                                   *(draw_happening(chance, name) | {"after": work, "wait": 0} for name in names)]
     host = {name: value for name, value in draw_general_story(seed).host.items() if name not in ("configuration", "state_file", "room")}
     chains = {"kira", "dcl", "cosmos"} - ({"kira"} if any(step["do"] == "agree on a height" for step in steps) else set())
     chains = chains.intersection(*(kind.chains for step in steps if (kind := NETWORK_STEPS[step["do"]]).chains))

@@ -3,10 +3,33 @@ from dataclasses import replace
 
 import pytest
 
-from tests.chaos.history import FIRST_CHAIN, Actor, Block, Event, History, Mark, Run, Status, Version
+from tests.chaos.history import (
+    FIRST_CHAIN,
+    Actor,
+    Block,
+    Event,
+    History,
+    Mark,
+    Run,
+    Status,
+    Version,
+)
 from tests.chaos.networks import judge_hosts, judge_outcome
-from tests.chaos.networks.history import ChainRecord, Genesis, HostRecord, NetworkHistory, Start, Upgrade
-from tests.chaos.pair_table import IMPOSSIBLE, TEMPLATES, format_pairs, list_possible, measure_share
+from tests.chaos.networks.history import (
+    ChainRecord,
+    Genesis,
+    HostRecord,
+    NetworkHistory,
+    Start,
+    Upgrade,
+)
+from tests.chaos.pair_table import (
+    IMPOSSIBLE,
+    TEMPLATES,
+    format_pairs,
+    list_possible,
+    measure_share,
+)
 from tests.chaos.pairs import IN_PROGRESS, format_pair, name_happening
 from tests.chaos.seeds import PAIR_SEEDS, draw_any_story
 

@@ -1,4 +1,4 @@
-"""Checks that the file `peers` in a home decides whom a devnet's node reaches (sim/devnet/node/peers.h), and that the chain notes its sets.
+"""Checks that the file `peers` in a home decides whom a devnet's node reaches (sim/devnet/peers.h), and that the chain notes its sets.
 
     pytest tests/devnet/test_devnet_peers.py
 """

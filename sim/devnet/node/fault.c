@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "sim/devnet/dir.h"
+
 #define STOPS "-stops-after-"
 
 static const struct {
@@ -32,4 +34,12 @@ struct node_fault node_fault_of(const char *version)
         if (ends_with(version, faults[kind].end))
             return (struct node_fault){(enum node_fault_kind)kind, 0, faults[kind].words};
     return (struct node_fault){FAULT_NONE, 0, NULL};
+}
+
+bool devnet_is_build_of(const char *software, const char *version)
+{
+    if (strncmp(software, version, strlen(version)) != 0)
+        return false;
+    const char *rest = software + strlen(version);
+    return *rest == '\0' || (*rest == '-' && node_fault_of(rest).kind != FAULT_NONE);
 }

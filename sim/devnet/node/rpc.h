@@ -19,7 +19,7 @@
 #include "sim/devnet/node/halt.h"
 #include "sim/devnet/node/http.h"
 #include "sim/devnet/node/ledger.h"
-#include "sim/devnet/node/peers.h"
+#include "sim/devnet/peers.h"
 #include "sim/devnet/node/pool.h"
 
 struct devnet_rpc { /* what the node tells its RPC; the node keeps it up to date */

@@ -76,7 +76,7 @@ class ScriptedDriver(Driver):
 
 
 class CommandDriver(ScriptedDriver):
-    setup_options = ("--command-reinit", INSTALL_SCRIPT, "--command-restore", INSTALL_SCRIPT)
+    setup_options: tuple[str, ...] = ("--command-reinit", INSTALL_SCRIPT, "--command-restore", INSTALL_SCRIPT)
 
     async def install(self, first: Version) -> str:
         self.puppets.add_command("supervisorctl", self.run_supervisorctl)

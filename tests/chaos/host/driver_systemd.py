@@ -21,7 +21,7 @@ GROUP = f"/system.slice/{UNIT}"
 
 
 class SystemdDriver(ScriptedDriver):
-    setup_options = ("--systemd-reinit", INSTALL_SCRIPT)
+    setup_options: tuple[str, ...] = ("--systemd-reinit", INSTALL_SCRIPT)
 
     async def install(self, first: Version) -> str:
         Path("/etc/systemd/system", UNIT).write_text(

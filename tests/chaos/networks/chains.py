@@ -13,7 +13,15 @@ from ..machine.clock import now
 from ..machine.processes import Output, Processes
 from ..network import DEVNET, FOLDER, TEMPLATE
 from ..recorder import Recorder
-from .history import HALTING_KINDS, TRIAL_BLOCKS, ChainRecord, Genesis, NetworkHistory, Upgrade, Vote
+from .history import (
+    HALTING_KINDS,
+    TRIAL_BLOCKS,
+    ChainRecord,
+    Genesis,
+    NetworkHistory,
+    Upgrade,
+    Vote,
+)
 
 BLOCK_LINE = re.compile(r"block (\d+) (\w+) round \d+ transactions \d+ power \d+ of \d+(?: on (\w+))?")
 HALT_LINE = re.compile(r'(?:UPGRADE|Handler for) "(.*)" (?:NEEDED|instate upgrade is not set)')  # of a node, with the version that it needs

@@ -10,7 +10,16 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path
 
 from ..history import Mark, Run, Version
-from ..host.disks import FIRST_TABLES, HOME, MARK_FILE, USUAL_STATE_FILE, Disks, format_signing_state, read_mark, write_place
+from ..host.disks import (
+    FIRST_TABLES,
+    HOME,
+    MARK_FILE,
+    USUAL_STATE_FILE,
+    Disks,
+    format_signing_state,
+    read_mark,
+    write_place,
+)
 from ..host.node import Node, Nodes, Panic
 from ..host.page_cache import mark_synced
 from ..machine.clock import Clock

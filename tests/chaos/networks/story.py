@@ -7,7 +7,12 @@ from ..host.behaviours import BEHAVIOURS
 from ..pair_stories import complete_step, draw_beginning
 from ..pair_table import NOT_ON_KIRA, ONLY_IN_NETWORKS, TEMPLATES
 from ..story import KILL_COUNTDOWNS, Story, pick
-from .dimensions import HOST_DIMENSIONS_IN_NETWORK, NETWORK_DIMENSIONS, complete_network, select_plainest
+from .dimensions import (
+    HOST_DIMENSIONS_IN_NETWORK,
+    NETWORK_DIMENSIONS,
+    complete_network,
+    select_plainest,
+)
 from .layout import read_layout
 
 WORKING = {"good": 5, "starts slowly": 1, "migrates": 1, "ignores SIGTERM": 1}

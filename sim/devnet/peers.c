@@ -1,5 +1,5 @@
 /* Reads whom a devnet's node can reach. */
-#include "sim/devnet/node/peers.h"
+#include "sim/devnet/peers.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,8 +2,8 @@
  *
  *     all | HEIGHT     it takes part in the consensus; or it is cut off from that, and gets no block above this one
  *     ID               the id of each peer, one on a line */
-#ifndef STAGGER_SIM_DEVNET_NODE_PEERS_H
-#define STAGGER_SIM_DEVNET_NODE_PEERS_H
+#ifndef STAGGER_SIM_DEVNET_PEERS_H
+#define STAGGER_SIM_DEVNET_PEERS_H
 
 #include "sim/devnet/dir.h"
 
