@@ -34,6 +34,18 @@ elseif(bench_lto)
     add_link_options(${CMAKE_C_COMPILE_OPTIONS_IPO})
 endif()
 
+# Runs the tests with the label `sweep` that have not passed since the program last changed, so it can continue where it was stopped.
+add_custom_target(sweeps)
+
+function(stagger_sweep name)
+    set(passed "${tests_binary}/${name}.passed")
+    add_custom_command(OUTPUT "${passed}" DEPENDS stagger COMMENT "Running ${name}" USES_TERMINAL VERBATIM
+        COMMAND "${CMAKE_CTEST_COMMAND}" --test-dir "${PROJECT_BINARY_DIR}" -R "^${name}$" --output-on-failure --no-tests=error
+        COMMAND "${CMAKE_COMMAND}" -E touch "${passed}")
+    add_custom_target(sweep_${name} DEPENDS "${passed}")
+    add_dependencies(sweeps sweep_${name})
+endfunction()
+
 # The environment, label and time limit that all tests share. The limit is for what hangs: others may keep the machine busy.
 function(stagger_test_properties name label timeout)
     math(EXPR timeout "4 * ${timeout}")
@@ -42,6 +54,9 @@ function(stagger_test_properties name label timeout)
         TIMEOUT ${timeout}
         ENVIRONMENT "STAGGER=$<TARGET_FILE:stagger>;STAGGER_SOURCE_DIR=${PROJECT_SOURCE_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}"
     )
+    if(label STREQUAL "sweep")
+        stagger_sweep(${name})
+    endif()
 endfunction()
 
 # What the first tests need (`tests/run.sh`): neither benchmarks, nor the rules with broken variants.

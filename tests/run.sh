@@ -4,12 +4,13 @@
 #     sh tests/run.sh           all units, commands, golden traces, models of the protocol: is this build good? Six minutes on
 #                               two cores of a new machine
 #     sh tests/run.sh more      what a commit must pass beyond that (.ci/run): lints, simulated networks, broken variants of the
-#                               rules, four agents in real time, the package, the preset release, and all units under sanitizers
-#     sh tests/run.sh long      networks of processes in real time, fleets under kills, long searches, commands under
-#                               sanitizers; two hours
-#     sh tests/run.sh seeds     all stories of the chaos test, which takes hours; it continues where it was stopped
-#     sh tests/run.sh real      real nodes and programs: sekaid, simd, CometBFT, cosmovisor, dockerd, serf; those that are
-#                               missing are built first, which needs Go (tests/real/README.md)
+#                               rules, agents in turns, forks and switches, the package, the preset release, and all units under sanitizers
+#     sh tests/run.sh long      networks of processes, most of them on a virtual clock: upgrades, kills, the runbook; long
+#                               searches, and commands under sanitizers; an hour
+#     sh tests/run.sh seeds     all stories of the chaos test, then the other sweeps over seeds and moments; it takes hours, and
+#                               continues where it was stopped
+#     sh tests/run.sh real      real nodes and programs: sekaid, simd, CometBFT, cosmovisor, dockerd, systemd, serf, earlier
+#                               releases; those that are missing are built first, which needs Go (tests/real/README.md)
 #
 # In the first two no result depends on how fast the machine is. Ends with ctest's closing lines; the exit status is 0 when
 # everything was built and no test failed. Where CI is set, each run also leaves its results in build/RUN/junit.xml.
@@ -49,10 +50,15 @@ for preset in $builds; do
     cmake --build --preset "$preset" --target "$target"
 done
 [ -z "${packaging-}" ] || wait "$packaging"
-[ "${1-}" != seeds ] || exec python3 -B -m tests.chaos --all --resume --logs build/dev/chaos/logs
+if [ "${1-}" = seeds ]; then
+    python3 -B -m tests.chaos --all --resume --logs build/dev/chaos/logs
+    sh tests/setup-debian.sh --real
+    cmake --build --preset dev
+    exec cmake --build --preset dev --target sweeps -- -k 0
+fi
 for preset in $runs; do
     case "$preset" in
-    first | unit) jobs=$(($(nproc) + 2)) ;; # two units wait for a minute
+    first | unit | long) jobs=$(($(nproc) + 2)) ;; # two units wait for a minute, and some networks are in real time
     *) jobs=$(($(nproc) + 1)) ;;            # networks mostly wait
     esac
     set -- --preset "$preset" -j"$jobs" --output-on-failure --no-tests=error --no-label-summary

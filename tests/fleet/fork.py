@@ -482,7 +482,7 @@ def main() -> None:
     parser.add_argument("--lacking", action="store_true", help="one host is not ready for it")
     parser.add_argument("--unfetched", action="store_true", help="the program is not to be had before the halt")
     parser.add_argument("--driver", choices=FLEETS, default="process", help="what runs the nodes")
-    parser.add_argument("--seed", type=int, default=int(time.time()))
+    parser.add_argument("--seed", type=int, default=random.randrange(10**6))
     options = parser.parse_args()
     random.seed(options.seed)
     print(f"seed {options.seed}", flush=True)

@@ -154,7 +154,7 @@ def crash_hosts_before_height(fleet, height):
 
 def main():
     parser = argparse.ArgumentParser()
-    parser.add_argument("--seed", type=int, default=int(os.environ.get("FLEET_SEED") or time.time()))
+    parser.add_argument("--seed", type=int, default=int(os.environ.get("FLEET_SEED") or random.randrange(10**6)))
     parser.add_argument("--validators", type=int, default=7)
     parser.add_argument("--kills", type=int, default=20)
     options = parser.parse_args()

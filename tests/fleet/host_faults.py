@@ -251,7 +251,7 @@ def main() -> None:
     parser.add_argument("--validators", type=int, default=7)
     parser.add_argument("--upgrades", type=int, default=3, help="one after the other, in one network")
     parser.add_argument("--block-time", default="500ms")
-    parser.add_argument("--seed", type=int, default=int(time.time()))
+    parser.add_argument("--seed", type=int, default=random.randrange(10**6))
     options = parser.parse_args()
     need_stagger()
     own_world()

@@ -41,8 +41,9 @@ def read_entries(listing: dict[str, Any], root: str) -> list[Entry]:
 
 
 def find_suite_labels(run_script: str, presets: dict[str, Any]) -> list[str]:
-    """Returns the patterns of the labels that run.sh runs, through the presets that it names."""
+    """Returns the patterns of the labels that run.sh runs, through the presets that it names and the target `sweeps`."""
     names = " ".join(quoted or bare for quoted, bare in re.findall(r'\bruns=(?:"([^"]*)"|(\w+))', run_script)).split()
+    names += ["sweep"] * ("--target sweeps" in run_script)
     return [preset["filter"]["include"]["label"] for preset in presets["testPresets"] if preset["name"] in names]
 
 

@@ -5,12 +5,12 @@ add_custom_target(peers COMMAND "${test_python}" -B "${CMAKE_CURRENT_SOURCE_DIR}
 
 # Hosts as people set them up, from `setup` to removal; cosmovisor is built for them where there is a Go.
 foreach(hosts IN ITEMS KIRA container DCL cosmovisor unit)
-    stagger_script(host_lifecycle_${hosts} long 7200)
+    stagger_script(host_lifecycle_${hosts} real 7200)
 endforeach()
 
 # They need ansible-core: setup-debian.sh --real
-stagger_script(ansible_role long 3600)
-stagger_script(fleet_guide long 3600)
+stagger_script(ansible_role real 3600)
+stagger_script(fleet_guide real 3600)
 
 if(STAGGER_FUZZ)
     return()

@@ -4,7 +4,7 @@ foreach(name IN ITEMS process preupgrade backup live_backup command services doc
     stagger_pytest(test_runtime_${name} run 900 test_runtime_${name}.py TOOLS runtime_tool systemd_standin)
 endforeach()
 # It needs root and docker.io (setup-debian.sh --real), and takes four minutes.
-stagger_pytest(test_runtime_docker long 900 test_runtime_docker.py TOOLS runtime_tool systemd_standin)
+stagger_pytest(test_runtime_docker real 900 test_runtime_docker.py TOOLS runtime_tool systemd_standin)
 
 set(tools TOOLS runtime_tool fault_injector)
 stagger_pytest(test_runtime_restore run 600 test_runtime_restore.py ${tools})
@@ -15,5 +15,5 @@ if(TARGET lean_runtime_tool) # see tests/node/lean_tool.cmake
     set(tools TOOLS fault_injector ENV "RUNTIME_TOOL=$<TARGET_FILE:lean_runtime_tool>")
 endif()
 stagger_script(test_runtime_sweep run 600 ${tools})
-stagger_script(test_runtime_sweep_all long 5400 ${tools})
-stagger_script(test_runtime_sweep_twice long 5400 ${tools})
+stagger_script(test_runtime_sweep_all sweep 5400 ${tools})
+stagger_script(test_runtime_sweep_twice sweep 5400 ${tools})
