@@ -35,6 +35,7 @@ class Event(Enum):
     UPGRADE_PLANNED = auto()
     UPGRADE_PREPARED = auto()  # its version is where the agent needs it, and the operator does no more
     UPGRADE_HEIGHT_REACHED = auto()
+    UPGRADE_SKIPPED = auto()  # the network continues with the old version, after the height
     JAILED_ON_PURPOSE = auto()
     NODE_STOPPED_BY_HAND = auto()
     NODE_STOPPED_FOR_MAINTENANCE = auto()
@@ -130,6 +131,10 @@ class Command:
         return any(f"{self.line} ".startswith(f"stagger {start} ") for start in starts)
 
     @property
+    def waits(self) -> bool:
+        return "--wait" in self.line.split()
+
+    @property
     def refused(self) -> bool:
         return self.status in (1, 2)
 
@@ -151,6 +156,7 @@ class Inventory:
     good_copies: int  # of the data, whole and not ruined, the live ones included
     lost_files: list[str]  # that do not belong to stagger
     gains: list[str]  # what root has done for the node's user beyond that user's rights
+    signing_state: SigningState = MISSING_STATE
 
 
 @dataclass(frozen=True)

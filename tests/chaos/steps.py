@@ -230,6 +230,15 @@ async def migrate_chain(host: Host, seconds: float) -> None:
     await upgrade_chain(host, {"behaviour": "migrates in memory", "seconds": seconds}, blocks=40, prepared=True)
 
 
+async def let_agent_switch(host: Host) -> None:
+    (CONFIG.parent / "conf.d").mkdir(exist_ok=True)
+    (CONFIG.parent / "conf.d/upgrade.conf").write_text("[upgrade]\nat_height = yes\n")
+    host.cache.write_back()
+    host.history.switches_at_height = True
+    await restart_agent(host, 0)
+    await asyncio.sleep(20)
+
+
 async def insist(host: Host, line: str) -> None:
     """Types a command until it has ended by itself, and does what its refusal asks for. UPGRADE.md, "At an agreed height"."""
     for _ in range(5):
@@ -237,6 +246,8 @@ async def insist(host: Host, line: str) -> None:
         if command.refused and re.search(r"Restart=|--stays-down", command.output):
             host.driver.switch_restarts_off()
             line += " --stays-down" * ("--stays-down" in command.output)
+        elif command.refused and "upgrade.at_height = yes" in command.output:
+            await let_agent_switch(host)
         elif command.status == 0 or command.refused:
             return
         await asyncio.sleep(5)

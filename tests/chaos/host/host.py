@@ -400,4 +400,4 @@ class Host:
         good = self.disks.has_good_data()
         copies = 1 if good else sum(not mark.ruined_at for mark in self.disks.find_whole_copies())
         self.history.inventories.append(Inventory(now(), good or is_whole(self.disks.read_marks()), good, copies, self.disks.list_lost_files(),
-                                                  self.user.list_gains()))
+                                                  self.user.list_gains(), self.disks.read_signing_state()))

@@ -1,17 +1,21 @@
 """The judge. Each invariant is a function that reads a history and yields its violations; to add one, list it in INVARIANTS.
 
-The judge must be fair, so each function says when it does not apply.
+The judge must be fair, so each function says when it does not apply. That is only where the agent could not have known or done better.
 """
 from collections.abc import Callable
 from dataclasses import dataclass
 
 from ..history import History
 from .advice import check_safe_advice
+from .alarm import check_ok_is_recent
 from .data import check_no_more_rights, check_nothing_lost, check_whole
+from .eras import check_same_era
 from .facts import Violation, Violations
 from .group import check_group_keeps
 from .heights import check_halts_at_height
+from .installs import check_runs_installed
 from .outcome import check_no_crash, check_recovers
+from .requests import check_can_restart, check_requests_end
 from .starts import check_held_down, check_one_signer, check_state_rises
 from .status import check_true_status
 from .trials import check_good_stays, check_never_jailed
@@ -34,6 +38,11 @@ INVARIANTS = {
     "true-status": Invariant(check_true_status, depends_on_speed=True),
     "safe-advice": Invariant(check_safe_advice),
     "no-more-rights": Invariant(check_no_more_rights),
+    "ok-is-recent": Invariant(check_ok_is_recent, depends_on_speed=True),
+    "can-restart": Invariant(check_can_restart, depends_on_speed=True),
+    "same-era": Invariant(check_same_era),
+    "runs-installed": Invariant(check_runs_installed),
+    "requests-end": Invariant(check_requests_end, depends_on_speed=True),
     "halts-at-height": Invariant(check_halts_at_height),
     "group-keeps": Invariant(check_group_keeps, depends_on_speed=True),
     "recovers": Invariant(check_recovers, depends_on_speed=True),

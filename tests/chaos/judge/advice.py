@@ -17,7 +17,8 @@ def has_failed_before(history: History, name: str, at: float) -> bool:
 
 
 def check_safe_advice(history: History) -> Violations:
-    """What a typed remedy does to the other invariants is reported by those."""
+    """What a typed remedy does to the other invariants is reported by those. A refusal for lack of room is fair: the data would have to be
+    measured for each status."""
     for command in history.commands:
         lacks_room = re.search(r"(?i)no space|room", command.output)
         if command.still_advised and command.refused and re.match(r"(sudo )?stagger", command.line) and not lacks_room:

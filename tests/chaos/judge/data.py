@@ -1,9 +1,10 @@
 """Judges what stagger does to files: `whole`, `nothing-lost` and `no-more-rights`."""
 from itertools import pairwise
 
-from ..history import FOREVER, Actor, Event, History, Run, is_whole
+from ..history import Actor, Event, History, Run, is_whole
+from ..host.page_cache import WRITEBACK_S
 from ..network import UPGRADE_NAME
-from .facts import Violation, Violations, list_earlier_runs, list_own_starts
+from .facts import Violation, Violations, lacks_room, list_earlier_runs, list_own_starts
 
 
 def find_return(history: History, run: Run, writer: str) -> tuple[Run, Run] | None:
@@ -21,41 +22,30 @@ def find_return(history: History, run: Run, writer: str) -> tuple[Run, Run] | No
 
 
 def is_return_covered(history: History, run: Run, left: Run, successor: Run) -> bool:
-    """Returns whether stagger had a backup for this return, and the operator has left the host to it since."""
+    """Returns whether stagger had a backup for this return, and the operator has left the host to it since. On a full disk the backup
+    can be what had to go. An install script that was not told what to undo has returned by its own guess."""
     by_hand = history.count_events(left.at, run.at, Event.DATA_REPLACED_BY_HAND, Event.BINARY_CHANGED_BY_HAND, Event.INSTALL_SCRIPT_GUESSED)
     backup_given_up = history.count_events(left.at, run.at, Event.DISK_FULL) and run.version.name not in run.backup_writers
     restored_by_hand = history.find_commands(left.at, run.at, "backup restore", "backup abandon")
     return history.makes_backups and successor.by == Actor.STAGGER and not (by_hand or backup_given_up or restored_by_hand)
 
 
-def has_crossed_height(history: History, run: Run) -> bool:
-    """Returns whether this is the upgrade's version on data that the old one, or a snapshot, has brought to the height. The stand-in also
-    syncs across the height with the new version, which a real node refuses, and an old one that was not armed runs on; a change is then a patch."""
-    reached_at = next((at for at, event in history.events if event == Event.UPGRADE_HEIGHT_REACHED), FOREVER)
-    mark = run.marks["application.db"]
-    if run.version.software != UPGRADE_NAME or run.at < reached_at or not mark:
-        return False
-    beyond = mark.height - history.find_blocks(0, reached_at)[-1].height
-    if not mark.writer:
-        return beyond >= -2
-    return history.versions[mark.writer].software != UPGRADE_NAME and abs(beyond) <= 2
-
-
-def has_returned_over_height(history: History, run: Run) -> bool:
-    """Returns whether this start is of a version from before the upgrade, after one from after it, and no person has caused that."""
-    upgraded = next((other for other in list_earlier_runs(history, run) if has_crossed_height(history, other)), None)
-    if not upgraded or run.version.software == UPGRADE_NAME:
-        return False
-    asked = any(command.target == run.version.name or not command.is_a("reboot")
-                for command in history.find_commands(upgraded.at, run.at, "reboot", "backup restore"))
-    return history.switches_at_height and not asked and not history.count_events(upgraded.at, run.at, Event.BINARY_CHANGED_BY_HAND)
+def list_unsynced_needs(history: History) -> Violations:
+    """Yields the files that a power cut has damaged, though the version that stagger had installed needs them."""
+    for loss in history.losses:
+        if not loss.installed or history.count_events(loss.at - WRITEBACK_S, loss.at, Event.BINARY_CHANGED_BY_HAND):
+            continue
+        if f"/upgrades/{loss.installed}/" in loss.path and history.driver == "process":
+            yield Violation(loss.at, "installed a version whose files were not synced", loss.path)
+        if loss.path.endswith("data/upgrade-info.json") and history.versions[loss.installed].software == UPGRADE_NAME and history.switches_at_height:
+            yield Violation(loss.at, "installed an upgrade before upgrade-info.json was synced", loss.path)
 
 
 def check_whole(history: History) -> Violations:
+    """Without process.home the agent cannot see the data. `backup abandon` is the operator's word that they are to stay as they are."""
+    yield from list_unsynced_needs(history)
     for run in list_own_starts(history):
         earlier = list_earlier_runs(history, run)
-        if has_returned_over_height(history, run):
-            yield Violation(run.at, "returned to a version from before the upgrade's height", run.version.name)
         mark = run.marks["application.db"]
         abandoned = history.find_commands(earlier[-1].at, run.at, "backup abandon")
         if not is_whole(run.marks) and is_whole(earlier[-1].marks) and history.knows_home and not abandoned:
@@ -73,7 +63,8 @@ def check_whole(history: History) -> Violations:
 
 
 def check_nothing_lost(history: History) -> Violations:
-    """A copy of the data counts if it is complete and not ruined. On a full disk, a backup of data that are still there can go."""
+    """A copy of the data counts if it is complete and not ruined. While room is short a backup can go, since nothing tells the agent
+    that the live data are ruined until a node runs on them."""
     for before, after in pairwise(history.inventories):
         if lost := sorted(set(after.lost_files) - set(before.lost_files)):
             yield Violation(after.at, "removed a file that is not its own", ", ".join(lost))
@@ -81,13 +72,15 @@ def check_nothing_lost(history: History) -> Violations:
             continue
         if not after.live_data_whole:
             yield Violation(after.at, "left no whole copy of the data")
-        elif not before.live_data_good and not history.count_events(0, after.at, Event.DISK_FULL) and not history.has_little_room:
+        elif not before.live_data_good and not lacks_room(history, before.at, after.at):
             yield Violation(after.at, "removed the last good copy of ruined data")
 
 
 def check_no_more_rights(history: History) -> Violations:
     for at, line in history.runs_as_root:
         yield Violation(at, "has run a binary of the node's user as root", line)
+    for at in (at for at, event in history.events if event == Event.STRANGER_STOPPED):
+        yield Violation(at, "has stopped another user's process")
     for inventory in history.inventories:
         for gain in inventory.gains:
             yield Violation(inventory.at, gain)

@@ -1,12 +1,14 @@
 """What several invariants read from a history."""
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from itertools import pairwise
 
-from ..history import Actor, Event, History, Run
+from ..history import FOREVER, Actor, Block, Event, History, Run, Status
 from ..network import JAIL_WINDOW
 
 FORGIVEN_BLOCKS = JAIL_WINDOW // 2
+NOTICED_BLOCKS = 20  # within which the agent has to notice that something is wrong
+STATUS_GAP_S = 20  # the harness asks more often than that
 WORK_BY_HAND = (Event.DATA_REPLACED_BY_HAND, Event.BINARY_CHANGED_BY_HAND, Event.NODE_STOPPED_BY_HAND)
 
 
@@ -26,6 +28,43 @@ def list_own_starts(history: History) -> list[Run]:
 
 def list_earlier_runs(history: History, run: Run) -> list[Run]:
     return history.runs[:next(index for index, other in enumerate(history.runs) if other is run)]
+
+
+def find_event(history: History, kind: Event) -> float:
+    """Returns when it has first happened, or FOREVER."""
+    return next((at for at, event in history.events if event == kind), FOREVER)
+
+
+def lacks_room(history: History, since: float, until: float) -> bool:
+    """Returns whether the disk was full, or too small for a copy of the data, at some moment of this time."""
+    made_at = max((at for at, event in history.events if event == Event.ROOM_MADE and at < since), default=0)
+    return (history.has_little_room and not made_at) or history.count_events(made_at, until, Event.DISK_FULL) > 0
+
+
+def measure_absence(history: History, since: float, until: float) -> float:
+    """Returns for how long no agent has answered in this time."""
+    times = [since, *(status.at for status in history.statuses if since < status.at < until), until]
+    return sum(later - earlier for earlier, later in pairwise(times) if later - earlier > STATUS_GAP_S)
+
+
+def has_level(status: Status, *levels: str) -> bool:
+    return any(concern["level"] in levels for concern in status.answer["concerns"])
+
+
+def is_in_turn(status: Status) -> bool:
+    """Returns whether the agent says that a turn or a maintenance has begun, and is not over."""
+    return status.answer.get("state") not in (None, "IDLE", "JOINING", "WAITING", "DONE")
+
+
+def list_lasting_faults(history: History, find: Callable[[History, Status, list[Block]], str]) -> Violations:
+    """Yields each kind of fault that `find` sees in three statuses in a row, over half a minute. The agent needs a moment to notice things."""
+    wrong: list[Status] = []
+    for status in history.statuses:
+        kind = find(history, status, history.find_blocks(0, status.at))
+        wrong = [*wrong, status] if kind else []
+        if len(wrong) >= 3 and status.at - wrong[0].at >= 30:
+            yield Violation(status.at, kind, status.answer["headline"])
+            wrong = []
 
 
 def count_missed(history: History, at: float) -> int:

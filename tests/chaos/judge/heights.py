@@ -3,7 +3,7 @@ from typing import Any
 
 from ..history import FOREVER, Actor, Event, History, Run
 from ..network import UPGRADE_NAME
-from .facts import Violation, Violations
+from .facts import Violation, Violations, find_event
 
 
 def find_armed_height(history: History, at: float) -> int:
@@ -17,9 +17,11 @@ def find_armed_height(history: History, at: float) -> int:
 
 
 def is_left_to_agent(history: History, run: Run) -> bool:
-    """Returns whether this start is stagger's matter. It cannot keep systemd or supervisord from starting the node at a boot."""
+    """Returns whether this start is stagger's matter. It cannot keep systemd or supervisord from starting the node at a boot, nor a snapshot
+    from bringing data from beyond the height."""
     at_boot = history.driver != "docker" and run.by == Actor.SUPERVISOR and history.count_events(run.at - 1, run.at, Event.HOST_BOOTED)
-    return run.by != Actor.OPERATOR and not at_boot and not history.count_events(0, run.at, Event.DATA_REPLACED_BY_HAND)
+    reached_at = find_event(history, Event.UPGRADE_HEIGHT_REACHED)
+    return run.by != Actor.OPERATOR and not at_boot and not history.count_events(reached_at, run.at, Event.DATA_REPLACED_BY_HAND)
 
 
 def list_silent_crossings(history: History, run: Run, height: int) -> Violations:

@@ -1,20 +1,21 @@
 """Judges how a story ends: `recovers` and `no-crash`."""
 from ..history import Event, History
 from ..network import UPGRADE_NAME
-from .facts import WORK_BY_HAND, Violation, Violations
+from .facts import WORK_BY_HAND, Violation, Violations, lacks_room
 
 SWITCH_S = 200  # after an upgrade's height or the last kill, by which the agent has started the new version
 
 
 def has_missed_upgrade(history: History) -> bool:
     """Returns whether the node has signed up to the height of a prepared upgrade, and its version was not started before the operator came
-    back. It does not apply if he has worked on the node or stopped the agent, or if there could be no backup."""
+    back. It does not apply if he has worked on the node since then, in a maintenance, if there could be no backup, or if the agent was
+    disturbed until shortly before."""
     times = {event: at for at, event in history.events}
     if not {Event.UPGRADE_PREPARED, Event.UPGRADE_HEIGHT_REACHED, Event.ENDING_BEGAN} <= set(times):
         return False
     reached, ending = times[Event.UPGRADE_HEIGHT_REACHED], times[Event.ENDING_BEGAN]
-    hindered = history.has_little_room or history.refuses_backups or history.count_events(0, ending, *WORK_BY_HAND, Event.DISK_FULL) or \
-        history.find_commands(0, ending, "pause") or \
+    hindered = lacks_room(history, reached, ending) or history.refuses_backups or history.count_events(reached - SWITCH_S, ending, *WORK_BY_HAND) or \
+        any(status.at >= reached and status.answer.get("errand") == "maintenance" for status in history.statuses) or \
         history.count_events(ending - SWITCH_S, ending, Event.UPGRADE_HEIGHT_REACHED, Event.AGENT_KILLED, Event.AGENT_KEPT_DOWN, Event.HOST_BOOTED)
     was_signing = all(block.signed for block in history.find_blocks(0, reached)[-2:])
     return was_signing and not hindered and not any(run.version.software == UPGRADE_NAME and run.at < ending for run in history.runs)

@@ -18,59 +18,40 @@ from ..machine.clock import EPOCH_S
 from ..network import BLOCK_S
 from .facts import (
     FORGIVEN_BLOCKS,
+    NOTICED_BLOCKS,
     WORK_BY_HAND,
     Violation,
     Violations,
     count_missed,
+    has_level,
     list_changes,
+    list_lasting_faults,
 )
 from .spare import list_wrong_alarms
 
-NOTICED_BLOCKS = 20  # within which the agent has to notice that something is wrong
-
 
 def find_false_calm(history: History, status: Status, blocks: list[Block]) -> str:
+    """A new agent has to read the blocks first. In a maintenance the operator knows that the validator does not sign."""
     answer, run = status.answer, history.find_run(status.at)
-    warns = any(concern["level"] != "info" for concern in answer["concerns"])
-    if warns or answer.get("errand") == "maintenance" or len(blocks) < NOTICED_BLOCKS or status.at - status.agent_started_at < 120:
+    if has_level(status, "warning", "error", "critical") or answer.get("errand") == "maintenance" or len(blocks) < NOTICED_BLOCKS or status.at - status.agent_started_at < 120:
         return ""
-    explains = any(concern.get("whose") == "upgrade" for concern in answer["concerns"]) or \
-        (answer["concerns"] and run and run.version.works and status.at - run.at < run.version.seconds + 60)
-    claims_health = answer.get("state") in ("IDLE", "DONE") and not explains
-    if claims_health and all(block.missed for block in blocks[-NOTICED_BLOCKS:]):
-        return "no warning while the validator signs nothing"
     if history.chain == "cosmos" and not any(block.in_set for block in blocks[-NOTICED_BLOCKS:]):
         return "no warning while the validator is jailed"
-    if claims_health and run and run.version.behaviour == "signs a third" and len(blocks) >= 40 and blocks[-40].at > run.at and \
+    if answer.get("state") in ("IDLE", "DONE") and run and run.version.behaviour == "signs a third" and len(blocks) >= 40 and blocks[-40].at > run.at and \
             all(block.in_set for block in blocks[-40:]):
         return "no warning while the validator signs a third of the blocks"
     return ""
 
 
 def find_missing_alarm(history: History, status: Status, blocks: list[Block]) -> str:
+    """A new agent has to read the window of missed blocks first, and no one is jailed while the chain makes no blocks."""
     if history.chain != "cosmos" or status.at - status.agent_started_at < 180 or status.at - blocks[-1].at > 3 * BLOCK_S:
         return ""
     run = history.find_run(status.at)
     if run and run.version.works and not run.panic and status.at - run.at < 60:  # it is about to sign
         return ""
     on_its_way = count_missed(history, status.at) > 0.75 * FORGIVEN_BLOCKS and sum(block.missed for block in blocks[-6:]) >= 4
-    is_critical = any(concern["level"] == "critical" for concern in status.answer["concerns"])
-    return "not critical while the validator is close to jail" if on_its_way and not is_critical else ""
-
-
-def find_unearned_calm(history: History, status: Status, blocks: list[Block]) -> str:
-    """`ok-is-recent`, where no excuse can apply: the chain moves, the agent has no errand, and the node has had time to start. Without
-    chain.others, no one is seen ahead of a node that is busy with an upgrade."""
-    latest, run = blocks[-NOTICED_BLOCKS:], history.find_run(status.at)
-    if not history.has_other_rpcs and any(concern.get("whose") == "upgrade" for concern in status.answer["concerns"]):
-        return ""
-    if len(latest) < NOTICED_BLOCKS or not all(block.missed for block in latest) or status.at - latest[-1].at > 3 * BLOCK_S:
-        return ""
-    recent = [one for one in history.statuses if latest[0].at <= one.at <= status.at]
-    is_excused = any(one.answer.get("errand") not in ("none", None) or one.agent_started_at > latest[0].at for one in recent) or \
-        (run and run.at > latest[0].at and history.chain == "sentry")
-    is_critical = any(concern["level"] == "critical" for concern in status.answer["concerns"])
-    return "" if is_excused or is_critical else "not critical while the node has missed two minutes of blocks"
+    return "not critical while the validator is close to jail" if on_its_way and not has_level(status, "critical") else ""
 
 
 def find_false_role(history: History, status: Status, _: list[Block]) -> str:
@@ -84,13 +65,13 @@ def find_false_role(history: History, status: Status, _: list[Block]) -> str:
 
 
 def find_false_restore(history: History, status: Status, _: list[Block]) -> str:
+    """It does not apply if the operator or his script has chosen the binary since."""
     answer, run = status.answer, history.find_run(status.at)
     runtime = answer.get("runtime") or {}
     if not run or not answer.get("gave_up") or runtime.get("step") != "none" or run.version.works or run.by == Actor.OPERATOR:
         return ""
     change = next((change for change in list_changes(history) if change.first.version == run.version), None)
-    if not change or history.count_events(change.began_at, status.at, *WORK_BY_HAND, Event.INSTALL_SCRIPT_GUESSED) or \
-            history.count_events(0, status.at, Event.UPGRADE_HEIGHT_REACHED):
+    if not change or history.count_events(change.began_at, status.at, *WORK_BY_HAND, Event.INSTALL_SCRIPT_GUESSED):
         return ""
     requests = history.find_commands(0, status.at, "reboot")
     is_last_change = bool(requests) and requests[-1].target == run.version.name and requests[-1].at <= change.began_at
@@ -138,15 +119,8 @@ def list_false_all_clears(history: History) -> Violations:
 
 
 def check_true_status(history: History) -> Violations:
-    """The agent needs a moment to notice things, so a status counts as wrong if three in a row are, over half a minute."""
-    for find in (find_false_calm, find_missing_alarm, find_unearned_calm, find_false_role, find_false_restore, find_false_roll_call):
-        wrong: list[Status] = []
-        for status in history.statuses:
-            kind = find(history, status, history.find_blocks(0, status.at))
-            wrong = [*wrong, status] if kind else []
-            if len(wrong) >= 3 and status.at - wrong[0].at >= 30:
-                yield Violation(status.at, kind, status.answer["headline"])
-                break
+    for find in (find_false_calm, find_missing_alarm, find_false_role, find_false_restore, find_false_roll_call):
+        yield from list_lasting_faults(history, find)
     yield from list_false_all_clears(history)
     yield from (Violation(*found) for found in list_wrong_alarms(history))
     for at, line in history.pages:

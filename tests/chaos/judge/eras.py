@@ -1,0 +1,70 @@
+"""Judges `same-era` around an upgrade at a height. A version is of the new era if its software can execute the upgrade."""
+from itertools import pairwise
+
+from ..history import FOREVER, Actor, Event, History, Run
+from ..network import UPGRADE_NAME
+from .facts import Violation, Violations, find_event, list_earlier_runs
+
+LAST_BLOCKS = 2  # by so many the data of a halt can differ from its height
+
+
+def is_new(run: Run) -> bool:
+    return run.version.software == UPGRADE_NAME
+
+
+def has_crossed_height(history: History, run: Run, height: int) -> bool:
+    """Returns whether this is a new version on data that the old one, or a snapshot, has brought to the height. The stand-in also
+    syncs across the height with a new version, which a real node refuses, and an old one that was not armed runs on; a change is then a patch."""
+    mark = run.marks["application.db"]
+    if not is_new(run) or not mark or run.at < find_event(history, Event.UPGRADE_HEIGHT_REACHED):
+        return False
+    if not mark.writer:
+        return mark.height >= height - LAST_BLOCKS
+    return history.versions[mark.writer].software != UPGRADE_NAME and abs(mark.height - height) <= LAST_BLOCKS
+
+
+def is_operators_choice(history: History, run: Run, since: float) -> bool:
+    """Returns whether the operator has taken the node back since that time: by hand, with a backup, or by asking for a version with --force.
+    Without --force he can only ask for one that has never run, since the agent cannot know its era."""
+    has_run = any(other.version == run.version for other in list_earlier_runs(history, run))
+    requests = [command for command in history.find_commands(since, run.at, "reboot") if command.target == run.version.name]
+    return any("--force" in command.line or not has_run for command in requests) or bool(
+        history.find_commands(since, run.at, "backup restore") or history.count_events(since, run.at, Event.BINARY_CHANGED_BY_HAND))
+
+
+def list_returns(history: History, height: int) -> Violations:
+    """Yields the old versions and data that stagger has brought back after the node had crossed the height."""
+    crossed = next((run for run in history.runs if has_crossed_height(history, run, height)), None)
+    skipped_at = find_event(history, Event.UPGRADE_SKIPPED)
+    for before, run in pairwise(history.runs[len(list_earlier_runs(history, crossed)):] if crossed else []):
+        if run.by != Actor.STAGGER or run.at > skipped_at or not is_new(before) or is_operators_choice(history, run, before.at):
+            continue
+        mark = run.marks["application.db"]
+        is_old_data = mark and mark.writer and history.versions[mark.writer].software != UPGRADE_NAME
+        if not is_new(run) and crossed and not is_operators_choice(history, run, crossed.at + 0.001):
+            yield Violation(run.at, "installed a version from before the upgrade", run.version.name)
+        elif is_new(run) and is_old_data and before.last_block > height + LAST_BLOCKS:
+            yield Violation(run.at, "restored data from before the upgrade", run.version.name)
+
+
+def list_early_installs(history: History, height: int) -> Violations:
+    """Yields the starts of the version that the chain's plan names, before the data have reached the height or after the chain has skipped
+    it. A version that no plan names fits any era, and `halts-at-height` judges an agreed height."""
+    planned_at, skipped_at = find_event(history, Event.UPGRADE_PLANNED), find_event(history, Event.UPGRADE_SKIPPED)
+    for before, run in pairwise(history.runs if not history.sdk else []):
+        mark = run.marks["application.db"]
+        if run.by != Actor.STAGGER or run.version.name != UPGRADE_NAME or is_new(before) or run.at < planned_at or not mark or \
+                history.count_events(before.at, run.at, Event.BINARY_CHANGED_BY_HAND):
+            continue
+        if mark.height < height - LAST_BLOCKS:
+            yield Violation(run.at, "installed an upgrade before the data had reached its height", f"on block {mark.height}")
+        elif before.at > skipped_at and before.last_block > height + LAST_BLOCKS:
+            yield Violation(run.at, "installed an upgrade that the chain has skipped", f"on block {mark.height}")
+
+
+def check_same_era(history: History) -> Violations:
+    reached_at = find_event(history, Event.UPGRADE_HEIGHT_REACHED)
+    if reached_at < FOREVER:
+        height = history.find_blocks(0, reached_at)[-1].height
+        yield from list_returns(history, height)
+        yield from list_early_installs(history, height)
