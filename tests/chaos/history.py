@@ -99,6 +99,7 @@ class Run:
     panic: str = ""  # why it has exited by itself
     last_block: int = 0  # that it has executed
     chain: str = FIRST_CHAIN  # on which it has come to run
+    skips_upgrade: bool = False  # it has --unsafe-skip-upgrades
     serves_at: float = FOREVER  # when it has opened its RPC
     failed_at: float = FOREVER  # when its consensus has failed on a full disk; it keeps answering
 

@@ -28,6 +28,7 @@ BLOCK_S = 6  # one second of the devnet, whose clock is slower: native/clock.h
 JAIL_WINDOW = 240  # a validator that signs nothing is jailed after 12 minutes
 JAIL_S = 60
 UPGRADE_NAME = "v1.6.0"
+SKIP_OPTION = "--unsafe-skip-upgrades"
 
 
 @dataclass(frozen=True)
@@ -87,6 +88,7 @@ class Network:
         self.sdk = ""  # the part of the node's version that selects what it does at its halt-height
         self.upgrade_halt_s = 0.0  # for which the chain halts at an agreed height
         self.migration_s = 0.0  # for which the other nodes migrate at an upgrade's height, without answering
+        self.will_skip = self.has_skipped = False  # the upgrade
         self.full_power = 0
         self.halts = 0
         self.on_height: Callable[[], Awaitable[None]] = lambda: asyncio.sleep(0)
@@ -97,7 +99,7 @@ class Network:
 
     @property
     def is_upgraded(self) -> bool:
-        return 0 < self.upgrade_height <= self.height
+        return 0 < self.upgrade_height <= self.height and not self.has_skipped
 
     @property
     def is_upgrade_near(self) -> bool:
@@ -115,11 +117,17 @@ class Network:
     def list_other_rpcs(self) -> list[str]:
         return [format_url(1), format_url(2)]
 
+    def list_node_words(self, node: int, software: str, skips_upgrade: bool) -> list[str]:
+        if skips_upgrade:
+            return [DEVNET, "devnet", "program-main", str(FOLDER), software, "start", "--home", f"{FOLDER}/node/{node}", SKIP_OPTION,
+                    str(self.upgrade_height)]
+        return [DEVNET, "devnet", "node", "run", str(node), "--dir", str(FOLDER), "--software", software]
+
     def start_nodes(self) -> None:
         """Starts the other nodes that are down, unless they keep the chain halted."""
         for node in range(VALIDATORS):
             if node != self.own_number and node not in self.nodes and not (self.halts and node in HALTING_NODES):
-                words = [DEVNET, "devnet", "node", "run", str(node), "--dir", str(FOLDER), "--software", self.software]
+                words = self.list_node_words(node, self.software, self.has_skipped)
                 self.nodes[node] = self.processes.spawn(self.user.launch(words), self.node_log)
 
     async def kill_nodes(self, nodes: tuple[int, ...]) -> None:
@@ -191,7 +199,11 @@ class Network:
         if self.upgrade_halt_s:
             self.processes.start_task(self.halt(self.upgrade_halt_s))
         await asyncio.sleep(20)
-        self.software = UPGRADE_NAME
+        if self.will_skip:
+            self.has_skipped = True
+            self.recorder.note(Event.UPGRADE_SKIPPED)
+        else:
+            self.software = UPGRADE_NAME
         await self.kill_nodes(tuple(self.nodes))
         if self.migration_s:
             await asyncio.sleep(self.migration_s)

@@ -19,6 +19,7 @@ from .host.node import APP_SETTINGS
 from .machine.processes import Output, send_signal
 from .moments import kill_agent_at
 from .network import UPGRADE_NAME
+from .skip import follow_skip
 from .spare import let_spare_sign
 
 Drawn = dict[str, Any]
@@ -230,6 +231,18 @@ async def migrate_chain(host: Host, seconds: float) -> None:
     await upgrade_chain(host, {"behaviour": "migrates in memory", "seconds": seconds}, blocks=40, prepared=True)
 
 
+async def skip_upgrade(host: Host, behaviour: str, converts_data: bool, way: str, seconds: float) -> None:
+    """A version that has never opened its RPC has not executed the upgrade, but it can have converted the data."""
+    if host.network.upgrade_height or host.network.will_skip:
+        return
+    host.network.will_skip = True
+    await upgrade_chain(host, {"behaviour": behaviour, "converts_data": converts_data}, blocks=15, prepared=True)
+    if host.network.upgrade_height:
+        await follow_skip(host, way, seconds)
+    else:
+        host.network.will_skip = False
+
+
 async def let_agent_switch(host: Host) -> None:
     (CONFIG.parent / "conf.d").mkdir(exist_ok=True)
     (CONFIG.parent / "conf.d/upgrade.conf").write_text("[upgrade]\nat_height = yes\n")
@@ -337,5 +350,7 @@ STEPS = {
     "insist on a version": StepKind(insist_on_version, 0, draws_version=True),
     "insist on a maintenance": StepKind(insist_on_maintenance, 0, {"seconds": (20,)}),
     "kill the agent at": StepKind(kill_agent_at, 0, {"moment": ("",)}),
+    "skip an upgrade": StepKind(skip_upgrade, 0, {"behaviour": ("exits early", "exits early", "hangs", "spins"), "converts_data": SELDOM,
+                                                  "way": ("by hand", "with stagger"), "seconds": (10, 120)}, chains=("dcl", "cosmos")),
     "do nothing": StepKind(let_time_pass, 0),
 }

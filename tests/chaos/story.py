@@ -44,7 +44,7 @@ FURTHER_DIMENSIONS = HOST_DIMENSIONS | {
     "power_cut": {"keeps writes": 1, "loses writes": 3},  # that were not synced
 }
 FURTHER_STEPS = {name: kind.weight for name, kind in STEPS.items()} | {"crash the host": 14, "fill the disk": 10, "upgrade the chain": 12,
-                                                                       "restart the node now": 4}
+                                                                       "skip an upgrade": 8, "install an earlier version": 6, "restart the node now": 4}
 # When a step begins: so many seconds after the previous one began, or after the node's next stop or start.
 MOMENTS = {"time": (420, 0, 3, 20, 60, 60, 150, 150, 420), "stop": (0, 1, 2, 6, 15), "start": (0, 2, 10, 45, 120)}
 MOMENT_WORDS = {"time": "later", "the beginning": "after the beginning", "the upgrade's time": "from the upgrade's time",

@@ -13,7 +13,7 @@ from .disks import HOME
 from .driver_docker import IMAGES, Container, DockerDriver
 from .driver_process import TREE
 from .node import ACTOR_VARIABLE, read_actor
-from .supervisor import ARGUMENTS, point_link
+from .supervisor import point_link
 
 COSMOVISOR = IMAGES / "cosmovisor"
 
@@ -27,7 +27,7 @@ class CosmovisorDriver(DockerDriver):
         return await super().install(first)
 
     def list_command(self) -> list[str]:
-        return ["cosmovisor", "run", *ARGUMENTS]
+        return ["cosmovisor", "run", *self.arguments]
 
     def list_variables(self) -> list[str]:
         return [f"{name}={value}" for name, value in self.environment.items()]
@@ -74,7 +74,7 @@ class CosmovisorDriver(DockerDriver):
                 point_link(TREE / "current", folder)
                 self.recorder.log("container", f"cosmovisor switches to {folder.name}")
                 by = Actor.SUPERVISOR
-            puppet.tell("run " + "\t".join(["/usr/bin/env", f"{ACTOR_VARIABLE}={by.value}", str(self.find_binary()), *ARGUMENTS]))
+            puppet.tell("run " + "\t".join(["/usr/bin/env", f"{ACTOR_VARIABLE}={by.value}", str(self.find_binary()), *self.arguments]))
             asyncio.get_running_loop().call_later(0.001, self.show_children_in_container, puppet.pid)
             while (line := await puppet.read_line()) is not None and not line.startswith("!ended"):
                 is_stopping |= line == "!term"

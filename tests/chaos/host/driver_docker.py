@@ -14,7 +14,7 @@ from ..machine.clock import EPOCH_S, now
 from ..machine.processes import Output, Process, list_children, show_control_group
 from ..machine.puppets import Puppet
 from .node import read_actor
-from .supervisor import ARGUMENTS, GRACE_S, Driver, Service
+from .supervisor import GRACE_S, Driver, Service
 
 IMAGES = Path("/var/lib/docker/images")
 NAME = "node"
@@ -79,7 +79,7 @@ class Container:
             return 409, {"message": f"Container {self.id} is not running"}
         first = self.service.process.pid
         rows = [["root", str(first), "1", " ".join(self.engine.list_command())]]
-        rows += [["root", str(node.puppet.pid), str(first), " ".join([str(node.puppet.binary), *ARGUMENTS])]
+        rows += [["root", str(node.puppet.pid), str(first), " ".join([str(node.puppet.binary), *node.puppet.arguments])]
                  for node in self.engine.nodes.list_running() if node.puppet.pid in list_children(first)]
         return 200, {"Titles": ["UID", "PID", "PPID", "CMD"], "Processes": rows}
 
@@ -104,7 +104,7 @@ class DockerDriver(Driver):
 
     def list_command(self) -> list[str]:
         """Returns the command of each image."""
-        return [self.binary_name, *ARGUMENTS]
+        return [self.binary_name, *self.arguments]
 
     def list_variables(self) -> list[str]:
         return []

@@ -11,7 +11,6 @@ from ..machine.processes import Process, show_control_group
 from ..machine.puppets import Puppet
 from .driver_command import INSTALL_SCRIPT, RESTART_S, ScriptedDriver
 from .node import read_actor
-from .supervisor import ARGUMENTS
 
 SYSTEMD = "org.freedesktop.systemd1"
 ROOT = "/org/freedesktop/systemd1"
@@ -25,7 +24,7 @@ class SystemdDriver(ScriptedDriver):
 
     async def install(self, first: Version) -> str:
         Path("/etc/systemd/system", UNIT).write_text(
-            f"[Service]\nExecStart={self.find_binary()} {' '.join(ARGUMENTS)}\nRestart=always\nRestartSec={RESTART_S}\nTimeoutStopSec=30\n" +
+            f"[Service]\nExecStart={self.find_binary()} {' '.join(self.arguments)}\nRestart=always\nRestartSec={RESTART_S}\nTimeoutStopSec=30\n" +
             ("User=node\n" if self.nodes.disks.user.id else ""))
         Path("/run/dbus").mkdir()
         self.bus = Bus(self.answer_call)
@@ -61,7 +60,7 @@ class SystemdDriver(ScriptedDriver):
             "Job": ("(uo)", (job, f"{ROOT}/job/{job}" if job else "/")), "NeedDaemonReload": ("b", False),
             "ActiveEnterTimestampMonotonic": ("t", int(service.started_at * 1e6)), "NRestarts": ("u", service.restarts),
             "MainPID": ("u", pid), "ExecMainPID": ("u", pid), "ExecMainStatus": ("i", abs(service.exit_status)), "ControlGroup": ("s", GROUP),
-            "ExecStart": ("a(sasbttttuii)", [(binary, [binary, *ARGUMENTS], False, 0, 0, 0, 0, pid, 0, 0)]),
+            "ExecStart": ("a(sasbttttuii)", [(binary, [binary, *self.arguments], False, 0, 0, 0, 0, pid, 0, 0)]),
         }
 
     def answer_call(self, call: Call) -> tuple[str, Sequence[Any]]:
@@ -75,7 +74,7 @@ class SystemdDriver(ScriptedDriver):
             return "o", [UNIT_PATH]
         if call.member == "GetUnitProcesses":
             process = self.service.process
-            return "a(sus)", [[(GROUP, process.pid, " ".join([str(self.find_binary()), *ARGUMENTS]))] if process else []]
+            return "a(sus)", [[(GROUP, process.pid, " ".join([str(self.find_binary()), *self.arguments]))] if process else []]
         if call.member in ("StartUnit", "StopUnit", "RestartUnit"):
             self.jobs += 1
             self.open_jobs.append(self.jobs)

@@ -16,7 +16,7 @@ from ..history import MISSING_STATE, Actor, Event, Mark, Run, Version, is_whole
 from ..machine.clock import Clock, now
 from ..machine.processes import Processes, is_alive
 from ..machine.puppets import Puppet
-from ..network import DEVNET, FOLDER, UPGRADE_NAME, Network
+from ..network import SKIP_OPTION, UPGRADE_NAME, Network
 from ..recorder import Recorder
 from .disks import HOME, MARK_FILE, TABLE, Disks, name_table, write_mark
 from .node_user import NodeUser
@@ -95,6 +95,7 @@ class Nodes:
                   marks=self.disks.read_marks(), signing_state=self.disks.read_signing_state(),
                   next_to=next((node.run for node in self.list_running() if not node.run.panic), None),
                   backup_writers={mark.writer for mark in self.disks.find_whole_copies()})
+        run.skips_upgrade = SKIP_OPTION in puppet.arguments
         self.recorder.history.runs.append(run)
         data = ", ".join(sorted({f"{mark.writer or 'a snapshot'} at {mark.height}" if mark else "nothing" for mark in run.marks.values()}))
         self.recorder.log("node", f"{version.name} ({version.behaviour}) is started by {run.by.value} as process {puppet.pid}: data of {data}; "
@@ -230,8 +231,8 @@ class Node:
         self.disks.user.give_tree(self.private_home / "data")
         self.is_serving, self.run.serves_at = True, min(self.run.serves_at, now())
         software = self.version.software + self.nodes.network.sdk + fault
-        self.puppet.tell("run " + "\t".join([DEVNET, "devnet", "node", "run", str(self.nodes.network.own_number), "--dir", str(FOLDER),
-                                             "--software", software]))
+        self.puppet.tell("run " + "\t".join(self.nodes.network.list_node_words(self.nodes.network.own_number, software,
+                                                                               SKIP_OPTION in self.puppet.arguments)))
 
     def copy_file(self, name: str, to: Path) -> None:
         try:

@@ -78,6 +78,7 @@ class Driver:
     def __init__(self, nodes: Nodes, puppets: Puppets, recorder: Recorder) -> None:
         self.nodes, self.puppets, self.recorder, self.processes = nodes, puppets, recorder, nodes.processes
         self.binary_name = nodes.network.chain.binary
+        self.arguments = ARGUMENTS  # of the node, as its unit or container has them
 
     async def install(self, first: Version) -> str:
         """Sets the host up as it is before stagger comes, and starts the node. Returns the target of that version."""
@@ -127,7 +128,7 @@ class Driver:
         (folder / "lib/libwasmvm.so").write_text(f"the library of {version.name}\n")
 
     def spawn_node(self, binary: Path, by: Actor, output: int, environment: dict[str, str] | None = None) -> Process:
-        return self.processes.spawn(self.nodes.disks.user.launch([binary, *ARGUMENTS]), output, {ACTOR_VARIABLE: by.value, **(environment or {})},
+        return self.processes.spawn(self.nodes.disks.user.launch([binary, *self.arguments]), output, {ACTOR_VARIABLE: by.value, **(environment or {})},
                                     own_session=True)
 
 

@@ -53,13 +53,23 @@ def list_early_installs(history: History, height: int) -> Violations:
     planned_at, skipped_at = find_event(history, Event.UPGRADE_PLANNED), find_event(history, Event.UPGRADE_SKIPPED)
     for before, run in pairwise(history.runs if not history.sdk else []):
         mark = run.marks["application.db"]
-        if run.by != Actor.STAGGER or run.version.name != UPGRADE_NAME or is_new(before) or run.at < planned_at or not mark or \
-                history.count_events(before.at, run.at, Event.BINARY_CHANGED_BY_HAND):
+        if run.by != Actor.STAGGER or run.version.name != UPGRADE_NAME or run.at < planned_at or not mark:
             continue
-        if mark.height < height - LAST_BLOCKS:
+        by_hand = history.count_events(before.at, run.at, Event.BINARY_CHANGED_BY_HAND)
+        if mark.height < height - LAST_BLOCKS and not is_new(before) and not by_hand:
             yield Violation(run.at, "installed an upgrade before the data had reached its height", f"on block {mark.height}")
-        elif before.at > skipped_at and before.last_block > height + LAST_BLOCKS:
-            yield Violation(run.at, "installed an upgrade that the chain has skipped", f"on block {mark.height}")
+        elif run.at > skipped_at and run.skips_upgrade and (not is_new(before) or history.count_events(
+                max(before.at, skipped_at), run.at, Event.BINARY_CHANGED_BY_HAND)):
+            yield Violation(run.at, "installed an upgrade that the node is told to skip", f"on block {mark.height}")
+
+
+def list_refused_returns(history: History) -> Violations:
+    """Once the network has skipped an upgrade and the node has the option for that, the old era is the present one again."""
+    told_at = next((run.at for run in history.runs if run.skips_upgrade), FOREVER)
+    for command in history.commands:
+        is_old = command.target and history.versions[command.target].software != UPGRADE_NAME
+        if command.at > told_at and is_old and command.status == 2 and UPGRADE_NAME in command.output:
+            yield Violation(command.at, "refuses an old version after the network has skipped the upgrade", command.output)
 
 
 def check_same_era(history: History) -> Violations:
@@ -68,3 +78,4 @@ def check_same_era(history: History) -> Violations:
         height = history.find_blocks(0, reached_at)[-1].height
         yield from list_returns(history, height)
         yield from list_early_installs(history, height)
+        yield from list_refused_returns(history)
