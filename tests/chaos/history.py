@@ -36,6 +36,7 @@ class Event(Enum):
     UPGRADE_PREPARED = auto()  # its version is where the agent needs it, and the operator does no more
     UPGRADE_HEIGHT_REACHED = auto()
     UPGRADE_SKIPPED = auto()  # the network continues with the old version, after the height
+    SKIP_OPTION_ADDED = auto()  # to the node's arguments
     JAILED_ON_PURPOSE = auto()
     NODE_STOPPED_BY_HAND = auto()
     NODE_STOPPED_FOR_MAINTENANCE = auto()
@@ -99,7 +100,6 @@ class Run:
     panic: str = ""  # why it has exited by itself
     last_block: int = 0  # that it has executed
     chain: str = FIRST_CHAIN  # on which it has come to run
-    skips_upgrade: bool = False  # it has --unsafe-skip-upgrades
     serves_at: float = FOREVER  # when it has opened its RPC
     failed_at: float = FOREVER  # when its consensus has failed on a full disk; it keeps answering
 

@@ -11,6 +11,7 @@ HEIGHT_PATIENCE_S = 15 * 60
 
 
 def add_skip_option(host: Host) -> None:
+    host.recorder.note(Event.SKIP_OPTION_ADDED)
     host.driver.arguments = [*ARGUMENTS, SKIP_OPTION, str(host.network.upgrade_height)]
     if host.driver.agent_runs_node:
         (CONFIG.parent / "conf.d").mkdir(exist_ok=True)

@@ -95,7 +95,6 @@ class Nodes:
                   marks=self.disks.read_marks(), signing_state=self.disks.read_signing_state(),
                   next_to=next((node.run for node in self.list_running() if not node.run.panic), None),
                   backup_writers={mark.writer for mark in self.disks.find_whole_copies()})
-        run.skips_upgrade = SKIP_OPTION in puppet.arguments
         self.recorder.history.runs.append(run)
         data = ", ".join(sorted({f"{mark.writer or 'a snapshot'} at {mark.height}" if mark else "nothing" for mark in run.marks.values()}))
         self.recorder.log("node", f"{version.name} ({version.behaviour}) is started by {run.by.value} as process {puppet.pid}: data of {data}; "

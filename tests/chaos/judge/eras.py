@@ -47,10 +47,15 @@ def list_returns(history: History, height: int) -> Violations:
             yield Violation(run.at, "restored data from before the upgrade", run.version.name)
 
 
+def find_known_skip(history: History) -> float:
+    """Returns since when the agent can know that the upgrade is skipped. The driver `command` does not show the node's arguments."""
+    return find_event(history, Event.SKIP_OPTION_ADDED) if history.driver != "command" or history.has_other_rpcs else FOREVER
+
+
 def list_early_installs(history: History, height: int) -> Violations:
     """Yields the starts of the version that the chain's plan names, before the data have reached the height or after the chain has skipped
     it. A version that no plan names fits any era, and `halts-at-height` judges an agreed height."""
-    planned_at, skipped_at = find_event(history, Event.UPGRADE_PLANNED), find_event(history, Event.UPGRADE_SKIPPED)
+    planned_at, skipped_at = find_event(history, Event.UPGRADE_PLANNED), find_known_skip(history)
     for before, run in pairwise(history.runs if not history.sdk else []):
         mark = run.marks["application.db"]
         if run.by != Actor.STAGGER or run.version.name != UPGRADE_NAME or run.at < planned_at or not mark:
@@ -58,17 +63,15 @@ def list_early_installs(history: History, height: int) -> Violations:
         by_hand = history.count_events(before.at, run.at, Event.BINARY_CHANGED_BY_HAND)
         if mark.height < height - LAST_BLOCKS and not is_new(before) and not by_hand:
             yield Violation(run.at, "installed an upgrade before the data had reached its height", f"on block {mark.height}")
-        elif run.at > skipped_at and run.skips_upgrade and (not is_new(before) or history.count_events(
-                max(before.at, skipped_at), run.at, Event.BINARY_CHANGED_BY_HAND)):
+        elif run.at > skipped_at and (not is_new(before) or history.count_events(max(before.at, skipped_at), run.at, Event.BINARY_CHANGED_BY_HAND)):
             yield Violation(run.at, "installed an upgrade that the node is told to skip", f"on block {mark.height}")
 
 
 def list_refused_returns(history: History) -> Violations:
     """Once the network has skipped an upgrade and the node has the option for that, the old era is the present one again."""
-    told_at = next((run.at for run in history.runs if run.skips_upgrade), FOREVER)
     for command in history.commands:
-        is_old = command.target and history.versions[command.target].software != UPGRADE_NAME
-        if command.at > told_at and is_old and command.status == 2 and UPGRADE_NAME in command.output:
+        is_old = any(run.version.name == command.target and not is_new(run) for run in history.runs)
+        if command.at > find_known_skip(history) and is_old and command.status == 2 and UPGRADE_NAME in command.output:
             yield Violation(command.at, "refuses an old version after the network has skipped the upgrade", command.output)
 
 

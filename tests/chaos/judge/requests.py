@@ -6,7 +6,7 @@ from .facts import (
     Violation,
     Violations,
     find_event,
-    is_in_turn,
+    is_in_turn, lacks_room,
     list_lasting_faults,
 )
 
@@ -58,8 +58,21 @@ def is_restart_due(history: History, command: Command) -> bool:
     return bool(is_useless and not history.group_keep and status and not status.answer.get("held") and not (run and run.serves_at > command.at - 60))
 
 
+def list_nodes_left_down(history: History) -> Violations:
+    """Yields the nodes that stagger has stopped, and has not started again. It cannot without room, or with a binary that a power cut has emptied."""
+    for run in (run for run in history.runs if history.began_at < run.asked_to_stop_at < FOREVER):
+        since, until = run.asked_to_stop_at, run.ended_at + RESTART_S
+        if until > history.ended_at or any(since <= other.at <= until for other in history.runs if other is not run):
+            continue
+        is_hindered = history.count_events(since - 2, until, *WORK_BY_HAND, *AGENT_ACCIDENTS) or lacks_room(history, since, until) or \
+            any("/bin/" in loss.path for loss in history.losses) or is_start_forbidden(history, since, until)
+        if not is_hindered:
+            yield Violation(until, "stopped the node, and does not start it though nothing forbids that", run.version.name)
+
+
 def check_can_restart(history: History) -> Violations:
     """A command that is refused or waits does no harm if the node is restarted soon anyway. An agent that is down can do nothing."""
+    yield from list_nodes_left_down(history)
     for command in history.commands:
         until = command.at + RESTART_S
         if not is_restart(command) or "--to" in command.line or command.status == 1 or not is_restart_due(history, command):
