@@ -6,7 +6,8 @@ from .facts import (
     Violation,
     Violations,
     find_event,
-    is_in_turn, lacks_room,
+    is_in_turn,
+    lacks_room,
     list_lasting_faults,
 )
 

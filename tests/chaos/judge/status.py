@@ -58,10 +58,11 @@ def find_false_role(history: History, status: Status, _: list[Block]) -> str:
     is_validator = status.answer.get("validator")
     if history.chain != "sentry":
         return "a validator passes for a sentry" if is_validator is False else ""
-    has_doubt = any(concern["level"] == "critical" and re.search("for no validator|a validator's key", concern["text"])
-                    for concern in status.answer["concerns"])
-    may_look_signed = history.count_events(0, status.at, Event.DATA_REPLACED_BY_HAND)  # a validator's snapshot brings its signing state
-    return "a sentry is taken for a validator" if is_validator or (has_doubt and not may_look_signed) else ""
+    doubts = [concern["text"] for concern in status.answer["concerns"]
+              if concern["level"] == "critical" and re.search("for no validator|a validator's key", concern["text"])]
+    if history.count_events(0, status.at, Event.DATA_REPLACED_BY_HAND):  # a validator's snapshot brings its signing state, but no settings
+        doubts = [text for text in doubts if "although it has a remote signer" in text]
+    return "a sentry is taken for a validator" if is_validator or doubts else ""
 
 
 def find_false_restore(history: History, status: Status, _: list[Block]) -> str:
