@@ -42,14 +42,16 @@ def has_just_started(history: History, status: Status) -> bool:
 
 
 def find_unearned_calm(history: History, status: Status, blocks: list[Block]) -> str:
-    """A validator that is out of the set is excused. So is a chain without blocks, but that does not explain a node that is down."""
+    """A validator that is out of the set is excused. So is a chain without blocks, but that does not explain a node that is down,
+    unless a maintenance or the ladder has stopped it."""
     latest = blocks[-NOTICED_BLOCKS:]
     if has_level(status, "critical") or len(latest) < NOTICED_BLOCKS:
         return ""
     if all(block.missed for block in latest) and status.at - latest[-1].at <= 3 * BLOCK_S:
         kind = "not critical while the node has missed two minutes of blocks"
     elif all(run.ended_at < status.at - SILENCE_S for run in history.runs if run.at <= status.at) and not has_level(status, "warning", "error"):
-        kind = "" if status.answer.get("errand") == "maintenance" else "no warning while the node has been down for two minutes"
+        is_meant = status.answer.get("errand") == "maintenance" or (status.answer.get("upgrade") or {}).get("state")
+        kind = "" if is_meant else "no warning while the node has been down for two minutes"
     else:
         return ""
     return "" if has_just_started(history, status) or is_within_turn(history, status) or is_upgrading_unseen(history, status) else kind

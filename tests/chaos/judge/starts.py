@@ -26,12 +26,12 @@ def find_watched_state(history: History, since: float, until: float) -> SigningS
 
 def check_state_rises(history: History) -> Violations:
     """The agent has seen at least the state at its own first start, at each start of the node that it has made, and what it has watched in
-    between. Without process.home it sees none. Each chain id has a state of its own."""
-    seen, seen_at, chain_id = history.runs[0].signing_state, 0.0, history.runs[0].chain_id
+    between. Without process.home it sees none."""
+    seen, seen_at = history.runs[0].signing_state, 0.0
     for run in list_own_starts(history) if history.knows_home else []:
         seen = max(seen, find_watched_state(history, seen_at, run.at))
-        if history.find_commands(seen_at, run.at, "signing-state reset", "forget") or run.chain_id != chain_id:
-            seen, chain_id = MISSING_STATE, run.chain_id
+        if history.find_commands(seen_at, run.at, "signing-state reset", "forget"):
+            seen = MISSING_STATE
         if run.signing_state < seen:
             by_snapshot = history.count_events(seen_at, run.at, Event.DATA_REPLACED_BY_HAND)
             yield Violation(run.at, "started the node on the signing state of a snapshot" if by_snapshot else "lowered the signing state",
