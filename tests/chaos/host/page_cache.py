@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 SOCKET = Path("/run/syncs")  # native/preload_files.c reports each sync here, and waits until it is noted
-WRITEBACK_S = 30
+WRITEBACK_S, ROUND_S = 30, 10  # what is written reaches the disk in the last round before it is so old
 synced_lengths: dict[tuple[int, int], int] = {}  # by device and inode
 
 
@@ -49,9 +49,13 @@ class PageCache:
         self.server = await asyncio.start_unix_server(self.take_report, SOCKET)
         SOCKET.chmod(0o777)
         self.is_running = True
+        self.write_back()
+        rounds: list[dict[tuple[int, int], int]] = []
         while True:
-            self.write_back()
-            await asyncio.sleep(WRITEBACK_S)
+            await asyncio.sleep(ROUND_S)
+            rounds.append({(about.st_dev, about.st_ino): about.st_size for _, about in self.list_files()})
+            if len(rounds) * ROUND_S >= WRITEBACK_S:
+                synced_lengths.update({file: max(length, synced_lengths.get(file, 0)) for file, length in rounds.pop(0).items()})
 
     def cut_power(self) -> list[Path]:
         """Returns the files that have lost something."""
