@@ -2,7 +2,7 @@
 reboots its node before the time has come.
 
 First, one has not voted YES: its agent says so with the remedy and does not pause; after the vote it goes like the others.
-Another is asked for its reboot when there is would not be finished, and goes after the upgrade. Nobody is out at upgrade_time.
+Another is asked for its reboot when its turn would not be finished, and goes after the upgrade. Nobody is out at upgrade_time.
 
 Then one is paused by hand and never votes. Still paused at upgrade_time it would stop the chain for good: its agent brings it
 back before. So the chain pauses it, the agent says why, and the operator ends it.
@@ -32,7 +32,7 @@ from tests.support.wire import Account, plan_of, record_of, vote
 VALIDATORS, SILENT, LATE = 7, 6, 5
 VERSION = "v2"
 VOTE_S, ENACT_S = 20, 2
-TIME_S, SHORT_S = 65, 45  # from a proposal to its upgrade
+TIME_S, SHORT_S = 110, 45  # from a proposal to its upgrade; three waves of turns fit into the first even if blocks are twice as slow
 NO_TIME_S = 20  # before an upgrade, when no turn fits any more: blocks around the work alone take longer
 
 
@@ -89,8 +89,9 @@ def logged(host, words):
     poll(lambda: words in (host.dir / "agent.log").read_text(errors="replace"), f"agent {host.number} logs {words!r}")
 
 
-def statuses(net):
-    return {number: record_of(net, Account(net, number))["status"] for number in range(net.count)}
+def statuses(net, height=0):
+    """After that block, or after the latest one."""
+    return {number: record_of(net, Account(net, number), height=height)["status"] for number in range(net.count)}
 
 
 def everybody_in_time(fleet):
@@ -106,7 +107,9 @@ def everybody_in_time(fleet):
     late.reboot(VERSION)
     says(late, "window", "would not be finished")
     height = upgrade.wait_over()
-    assert set(statuses(fleet.net).values()) == {"ACTIVE"}, statuses(fleet.net)
+    # The chain pauses in the upgrade's block, and takes the plan in the next. From then on the late one may be in its turn.
+    after = statuses(fleet.net, height + 1)
+    assert set(after.values()) == {"ACTIVE"}, after
     return height, voted
 
 
