@@ -6,9 +6,10 @@
                       (latest): only what the latest draw needs, older blocks as headers
     baseline          a bare client that asks for the same blocks over as many connections and throws them away
 
-usage: python3 -m tests.bench.history --stagger FILE --tools DIRECTORY [--blocks N] [--validators N] [--busy N] [--limit SECONDS]
+usage: python3 -m tests.bench.history [--stagger FILE] [--tools DIRECTORY] [--blocks N] [--validators N] [--busy N] [--limit SECONDS]
 
-DIRECTORY holds make_history and history_server. Exit status 1 when `--all` takes longer than the limit.
+FILE is $STAGGER by default. DIRECTORY holds make_history and bench/history_server, and is by default the folder tests next to FILE.
+Exit status 1 when `--all` takes longer than the limit.
 """
 import argparse
 import json
@@ -20,6 +21,7 @@ import sys
 import tempfile
 import threading
 import time
+from collections import deque
 from pathlib import Path
 
 from tests.support.history_server import History, Node
@@ -35,12 +37,9 @@ class Ends(History):
 
     def __init__(self, path, trace, folder):
         with open(path, encoding="utf-8") as lines:
-            first = next(lines)
-            last = before = first
-            for line in lines:
-                before, last = last, line
+            first, last = next(lines), deque(lines, maxlen=3)
         short = folder / "ends.jsonl"
-        short.write_text(first + before + last)
+        short.write_text(first + "".join(last))
         super().__init__(short, trace)
 
 
@@ -48,7 +47,10 @@ def extras(history, top):
     """Answers of calls that are not for blocks, one a line: METHOD MATCH RESULT."""
     node = Node(history, top=top)
     yield "status", "-", node.status({})
-    yield "commit", f'"height":"{top}"', node.commit({"height": str(top)})
+    yield "abci_info", "-", {"response": {"data": "sekai", "last_block_height": str(top)}}  # by this name it is a chain of KIRA
+    yield "validators", f'"height":"{history.first}"', node.validators({"height": str(history.first), "per_page": "100"})
+    for height in (top - 1, top):
+        yield "commit", f'"height":"{height}"', node.commit({"height": str(height)})
     yield "abci_query", RECORDS, node.abci_query({"path": RECORDS})
     yield "abci_query", PROPERTIES, node.abci_query({"path": PROPERTIES})
 
@@ -60,7 +62,7 @@ def children_s():
 
 class Server:
     def __init__(self, tools, history, extra):
-        self.child = subprocess.Popen([tools / "history_server", history, extra], stdin=subprocess.PIPE,
+        self.child = subprocess.Popen([tools / "bench/history_server", history, extra], stdin=subprocess.PIPE,
                                       stdout=subprocess.PIPE, text=True)
         self.url = self.child.stdout.readline().strip()
 
@@ -118,13 +120,14 @@ def measure(options, tools, files, words):
 
 def main():
     parser = argparse.ArgumentParser(description="Measures how fast a chain's history is read.")
-    parser.add_argument("--stagger", required=True, type=Path)
-    parser.add_argument("--tools", required=True, type=Path)
+    parser.add_argument("--stagger", default=os.environ.get("STAGGER") or "build/release/stagger", type=Path)
+    parser.add_argument("--tools", type=Path)
     parser.add_argument("--blocks", type=int, default=10000)
     parser.add_argument("--validators", type=int, default=21)
     parser.add_argument("--busy", type=int, default=2)
     parser.add_argument("--limit", type=float, default=10)
     options = parser.parse_args()
+    options.tools = options.tools or options.stagger.parent / "tests"
     with tempfile.TemporaryDirectory() as folder:
         folder = Path(folder)
         files = [folder / "history.jsonl", folder / "trace.jsonl", folder / "extra"]

@@ -3,9 +3,9 @@
  *     history_server HISTORY EXTRA
  *
  * HISTORY is a file of make_history, one line a height. EXTRA has one answer a line, `METHOD MATCH RESULT`, for calls
- * whose body has the text MATCH in it ("-": always): status, abci_query, commit of the last height. block,
+ * whose body has the text MATCH in it ("-": always): status, abci_*, the first set, the last commits. block,
  * block_results, validators (one page) and blockchain come from the history. Prints its URL, and the number of
- * requests when standard input ends; HTTP/1.1 with POST only, as node/rpc asks.
+ * requests when standard input ends; HTTP/1.1 with POST only, as node/rpc asks. A call that it cannot answer ends it.
  */
 #include <assert.h>
 #include <errno.h>
@@ -220,8 +220,10 @@ static void serve(struct server *server, const struct connection *connection, co
         answer(connection, body, before->set);
     else if (strstr(body, "\"method\":\"blockchain\""))
         answer(connection, body, headers_of(server, body, room, sizeof room));
-    else
+    else {
         fprintf(stderr, "history_server: no answer to %s\n", body);
+        die("the client's wait for that would be measured");
+    }
 }
 
 /* --- connections --- */
