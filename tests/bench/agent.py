@@ -3,7 +3,7 @@ is nothing to do.
 
     STAGGER=... python3 -m tests.bench.agent leave [--validators 7] [--turns 35] [--block-time 1s]
     STAGGER=... MAKE_HISTORY=... python3 -m tests.bench.agent idle [--validators 100] [--blocks 14400]
-                                                                  [--seconds 120] [--block-s 6] [--page] [--sentry]
+                                                                  [--seconds 120] [--block-s 6] [--page] [--sentry] [--agent PROGRAM]
 
 leave: agents of a devnet reboot one after the other. Of each turn: the boundary block E that gave the permit, the block that
 holds the pause, when the own node's RPC first showed which block (a client that asks without a pause), and when the agent
@@ -12,6 +12,7 @@ from the sight of E + 2 to the stop. Baseline, on the same network: an operator'
 look at the set every half second.
 
 idle: the agent beside a node with a day of history of so many validators and a block every so many seconds, gossip on.
+It is the package's program, which is built first, or that of --agent.
 With --sentry the node is not a validator, and the agent has neither an account nor gossip.
 Memory and CPU over the last part, with --page while a live page is open. Baseline: a shell that asks the same node for its status with curl, once a second.
 
@@ -38,6 +39,7 @@ from tests.support.chain_model import Ledger, Node
 from tests.support.cli_case import ACCOUNT, KEY
 from tests.bench.devnet import cpu_s
 from tests.bench.feed import Tape, percentile
+from tests.bench.packaged import add_agent_option, choose_agent
 from tests.fleet.fleet import Fleet
 from tests.support.gossip_net import free_ports
 from tests.support.net import GONE, STAGGER, ask, dies_with_me, need_stagger, poll
@@ -270,13 +272,14 @@ def idle(options):
     need_stagger()
     if not os.environ.get("MAKE_HISTORY"):
         sys.exit("MAKE_HISTORY must name the program")
+    program = choose_agent(options)
     with tempfile.TemporaryDirectory(prefix="stagger-bench-") as folder:
         stage = Stage(folder, options)
         with stage.server as server:
             conf, web = configure(folder, stage, options.page)
             seen = []
             with open(f"{folder}/log", "wb") as log:
-                agent = subprocess.Popen([STAGGER, "run", "--config", str(conf)], stdout=log, stderr=log,
+                agent = subprocess.Popen([program, "run", "--config", str(conf)], stdout=log, stderr=log,
                                          preexec_fn=dies_with_me)
             try:
                 def ready():
@@ -316,6 +319,7 @@ def main():
     parser.add_argument("--seconds", type=int, default=120)
     parser.add_argument("--page", action="store_true")
     parser.add_argument("--sentry", action="store_true")
+    add_agent_option(parser)
     options = parser.parse_args()
     options.validators = options.validators or (7 if options.what == "leave" else 100)
     sys.exit(0 if (leave if options.what == "leave" else idle)(options) else 1)

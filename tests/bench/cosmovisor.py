@@ -2,6 +2,9 @@
 with a backup of the data before each switch.
 
     STAGGER=build/release/stagger python3 -m tests.bench.cosmovisor [--rounds 5] [--gb 2] [--contracts-gb 0] [--validators 4]
+                                                                    [--agent PROGRAM]
+
+The agents are the package's program, which is built first, or that of --agent. $STAGGER runs the devnet.
 
 Both have a tree of cosmovisor's and data of the same make. stagger is the agent (`stagger run`) of a different validator on a
 devnet each time, which has a whole turn: pause, stop, backup, switch, start, unpause. cosmovisor has a program that ends
@@ -13,7 +16,7 @@ folder wasm, which only stagger backs up.
 
 Memory: the median while nothing happens, and the most in any moment of a switch, looked at every 50 ms.
 
-Status 1 when stagger takes more than a tenth of the time or a quarter of the memory.
+Status 1 when stagger takes more than a tenth of the time, half of the memory while idle, or a quarter of it in a switch.
 """
 import argparse
 import hashlib
@@ -28,12 +31,14 @@ import threading
 import time
 from pathlib import Path
 
+from tests.bench.packaged import add_agent_option, bind_agent, choose_agent
 from tests.fleet.fleet import Fleet, Host
 from tests.support.net import need_stagger, poll
 from tests.real.peers import peer
 from tests.fleet.place import Place, own_world
 
-TIME_LIMIT, MEMORY_LIMIT = 1 / 10, 1 / 4
+TIME_LIMIT, SWITCH_MEMORY_LIMIT = 1 / 10, 1 / 4
+IDLE_MEMORY_LIMIT = 1 / 2  # a host that reclaims idle pages takes more than half of cosmovisor's
 MB = 1 << 20
 TABLE = 2 * MB  # of goleveldb
 DATABASES = {"application.db": 0.55, "blockstore.db": 0.25, "tx_index.db": 0.12, "state.db": 0.08}
@@ -143,7 +148,9 @@ class BenchHost(Host):
 
 
 class BenchFleet(Fleet):
-    host_class = BenchHost
+    def __init__(self, place, block_time, versions, agent):
+        super().__init__(place, block_time, versions, charter={"joins_max": 20})
+        self.host_class = bind_agent(BenchHost, agent)
 
 
 class Stagger:
@@ -243,9 +250,9 @@ def tell(sides, options):
     good = True
     rows = [("old binary's end to the new one, ms: median", TIME_LIMIT, lambda side: statistics.median(side[0])),
             ("the same: most", None, lambda side: max(side[0]))]
-    for when, part in (("idle", 1), ("most in a switch", 2)):
+    for when, part, share in (("idle", 1, IDLE_MEMORY_LIMIT), ("most in a switch", 2, SWITCH_MEMORY_LIMIT)):
         for column, kind in enumerate(KINDS):
-            limit = MEMORY_LIMIT if column < 3 else None
+            limit = share if column < 3 else None
             rows.append((f"{when}: {kind}, MB", limit, lambda side, part=part, column=column: side[part][column]))
     print(f"\n{options.gb:g} GB of data, {options.contracts_gb:g} GB of it contracts and snapshots, "
           f"a backup before each of {options.rounds} switches\n\n"
@@ -266,13 +273,14 @@ def main():
     parser.add_argument("--contracts-gb", type=float, default=0)
     parser.add_argument("--validators", type=int, default=4)
     parser.add_argument("--block-time", default="500ms")
+    add_agent_option(parser)
     options = parser.parse_args()
     need_stagger()
     peer("cosmovisor")
+    agent = choose_agent(options)
     own_world()
     versions = [f"v{number}" for number in range(2, options.rounds + 2)]
-    with Place(max(options.validators, options.rounds), cables=False) as place, \
-            BenchFleet(place, options.block_time, versions, charter={"joins_max": 20}) as fleet:
+    with Place(max(options.validators, options.rounds), cables=False) as place, BenchFleet(place, options.block_time, versions, agent) as fleet:
         sides = compare(fleet, options, versions)
     sys.exit(0 if tell(sides, options) else 1)
 

@@ -2,7 +2,9 @@
 for one real validator that goes from Cosmos SDK 0.45 to 0.46. Its supervisor is an agent, cosmovisor 1.5.0 or an operator's shell
 script; all back up the data first. The baseline is a script that makes no backup and switches at once.
 
-    STAGGER=build/release/stagger python3 -m tests.bench.standstill [--gb 0.1 2] [--rounds 3]
+    STAGGER=build/release/stagger python3 -m tests.bench.standstill [--gb 0.1 2] [--rounds 3] [--agent PROGRAM]
+
+The agent is the package's program, which is built first, or that of --agent.
 
 Then the new program is one that does not start: what each of them leaves behind.
 
@@ -18,6 +20,7 @@ import time
 from datetime import UTC, datetime
 
 from tests.bench.cosmovisor import fill, memory
+from tests.bench.packaged import add_agent_option, bind_agent, choose_agent
 from tests.fleet.place import Place, own_world
 from tests.real.peers import peer
 from tests.real.sdk_fleet import NEW, UPGRADE, SimFleet, SimHost, SimNet
@@ -105,10 +108,12 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0] if __doc__ else None)
     parser.add_argument("--gb", type=float, nargs="+", default=[0.1, 2])
     parser.add_argument("--rounds", type=int, default=3)
+    add_agent_option(parser)
     options = parser.parse_args()
     need_stagger()
     for name in ("simd-0.45", "simd-0.46", "cosmovisor"):
         peer(name)
+    WAYS["stagger"] = bind_agent(SimHost, choose_agent(options))
     own_world()
     good = True
     with Place(1, cables=False) as place:
