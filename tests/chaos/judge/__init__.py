@@ -23,7 +23,7 @@ from .trials import check_good_stays, check_never_jailed
 
 @dataclass(frozen=True)
 class Invariant:
-    check: Callable[[History], Violations]
+    check: Callable[[History], Violations] | None  # None: one host cannot violate it, and networks/judge.py checks it
     depends_on_speed: bool = False  # it can fail just because the clock has moved while the agent was still at work
 
 
@@ -47,9 +47,9 @@ INVARIANTS = {
     "group-keeps": Invariant(check_group_keeps, depends_on_speed=True),
     "recovers": Invariant(check_recovers, depends_on_speed=True),
     "no-crash": Invariant(check_no_crash),
+    "one-chain": Invariant(None),
+    "network-returns": Invariant(None, depends_on_speed=True),
 }
-# Only a story with several hosts can violate these; networks/judge.py checks them.
-INVARIANTS |= {"one-chain": Invariant(lambda _: iter(())), "network-returns": Invariant(lambda _: iter(()), depends_on_speed=True)}
 DESIGNED = tuple(INVARIANTS)[:9]
 
 
@@ -57,6 +57,6 @@ def judge(history: History) -> dict[tuple[str, str], Violation]:
     """Returns the first violation of each invariant and kind."""
     found: dict[tuple[str, str], Violation] = {}
     for name, invariant in INVARIANTS.items():
-        for violation in invariant.check(history):
+        for violation in invariant.check(history) if invariant.check else ():
             found.setdefault((name, violation.kind), violation)
     return found

@@ -35,7 +35,7 @@ def cut_history(history: History, until: float) -> History:
 def judge_host(history: NetworkHistory, host: HostRecord) -> Iterator[tuple[str, Violation]]:
     early = cut_history(host.history, find_first_break(history, host))
     for name, invariant in INVARIANTS.items():
-        if name not in NOT_IN_NETWORKS:
+        if invariant.check and name not in NOT_IN_NETWORKS:
             yield from ((name, violation) for violation in invariant.check(early if name in BEFORE_HALT else host.history))
     for name, check in HOST_CHECKS.items():
         yield from ((name, violation) for violation in check(history, host))
