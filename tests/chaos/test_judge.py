@@ -113,6 +113,14 @@ def test_old_version_crosses_an_upgrade_only_by_the_operators_choice(history, ve
     assert list_kinds(history, "same-era") == ([] if is_fair else ["installed a version from before the upgrade"])
 
 
+def test_upgrade_by_hand_ends_a_queued_install(history):
+    history.events = [(400, Event.UPGRADE_PLANNED), (600, Event.UPGRADE_HEIGHT_REACHED), (601, Event.BINARY_CHANGED_BY_HAND)]
+    type_command(history, 500, f"reboot --to {PATCH.name}")
+    start_node(history, 601, NEW, by=Actor.OPERATOR)
+    start_node(history, 900, PATCH)
+    assert list_kinds(history, "same-era") == ["installed a version from before the upgrade"]
+
+
 def test_upgrade_waits_for_the_data_to_reach_its_height(history):
     history.events = [(400, Event.UPGRADE_PLANNED), (600, Event.UPGRADE_HEIGHT_REACHED)]
     start_node(history, 700, NEW, height=50)

@@ -23,13 +23,18 @@ def has_crossed_height(history: History, run: Run, height: int) -> bool:
     return history.versions[mark.writer].software != UPGRADE_NAME and abs(mark.height - height) <= LAST_BLOCKS
 
 
-def is_operators_choice(history: History, run: Run, since: float) -> bool:
-    """Returns whether the operator has taken the node back since that time: by hand, with a backup, or by asking for a version with --force.
-    Without --force he can only ask for one that has never run, since the agent cannot know its era."""
+def is_changed_by_hand(history: History, before: Run, run: Run) -> bool:
+    """Returns whether the operator has chosen binary or data between these starts."""
+    by_hand = any(before.at < at <= run.at and event == Event.BINARY_CHANGED_BY_HAND for at, event in history.events)
+    return by_hand or bool(history.find_commands(before.at, run.at, "backup restore"))
+
+
+def is_asked_for(history: History, run: Run, since: float) -> bool:
+    """Returns whether the operator has asked for this version since that time, with --force. Without it he can only ask for one that has
+    never run, since the agent cannot know its era."""
     has_run = any(other.version == run.version for other in list_earlier_runs(history, run))
     requests = [command for command in history.find_commands(since, run.at, "reboot") if command.target == run.version.name]
-    return any("--force" in command.line or not has_run for command in requests) or bool(
-        history.find_commands(since, run.at, "backup restore") or history.count_events(since, run.at, Event.BINARY_CHANGED_BY_HAND))
+    return any("--force" in command.line or not has_run for command in requests)
 
 
 def list_returns(history: History, height: int) -> Violations:
@@ -37,11 +42,11 @@ def list_returns(history: History, height: int) -> Violations:
     crossed = next((run for run in history.runs if has_crossed_height(history, run, height)), None)
     skipped_at = find_event(history, Event.UPGRADE_SKIPPED)
     for before, run in pairwise(history.runs[len(list_earlier_runs(history, crossed)):] if crossed else []):
-        if run.by != Actor.STAGGER or run.at > skipped_at or not is_new(before) or is_operators_choice(history, run, before.at):
+        if run.by != Actor.STAGGER or run.at > skipped_at or not is_new(before) or is_changed_by_hand(history, before, run):
             continue
         mark = run.marks["application.db"]
         is_old_data = mark and mark.writer and history.versions[mark.writer].software != UPGRADE_NAME
-        if not is_new(run) and crossed and not is_operators_choice(history, run, crossed.at + 0.001):
+        if not is_new(run) and crossed and not is_asked_for(history, run, crossed.at):
             yield Violation(run.at, "installed a version from before the upgrade", run.version.name)
         elif is_new(run) and is_old_data and before.last_block > height + LAST_BLOCKS:
             yield Violation(run.at, "restored data from before the upgrade", run.version.name)
