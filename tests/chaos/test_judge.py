@@ -17,7 +17,7 @@ from tests.chaos.history import (
     Status,
     Version,
 )
-from tests.chaos.judge import INVARIANTS
+from tests.chaos.judge import INVARIANTS, judge
 from tests.chaos.network import BLOCK_S, UPGRADE_NAME
 
 END_S = 1800
@@ -61,9 +61,8 @@ def history():
     return calm
 
 
-@pytest.mark.parametrize("invariant", INVARIANTS)
-def test_calm_history_violates_nothing(history, invariant):
-    assert list_kinds(history, invariant) == []
+def test_calm_history_violates_nothing(history):
+    assert judge(history) == {}
 
 
 @pytest.mark.parametrize(("answer", "is_fair"), [
