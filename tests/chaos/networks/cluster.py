@@ -4,6 +4,7 @@ from collections.abc import Callable, Coroutine
 from typing import Any
 
 from ..history import Event
+from ..host.host import wait_until
 from ..host.node_user import NodeUser
 from ..machine.clock import Clock
 from ..machine.processes import Processes
@@ -53,6 +54,9 @@ class Cluster:
         for number in self.layout.list_plain_validators():
             self.processes.start_task(PlainNode(self, number, FOLDER / f"node/{number}").follow_network())
         await self.run_on_all(NetworkHost.install)
+        height = self.chains.present.height  # the chain can still be halted, since all hosts have handed their nodes over at once
+        if not await wait_until(lambda: self.chains.present.height > height + 1 and all(host.signs_steadily(2) for host in self.hosts), 120, 3):
+            raise RuntimeError("the network does not run before the story")
 
     def pass_block_on(self, block: ChainBlock) -> None:
         for host in self.hosts:

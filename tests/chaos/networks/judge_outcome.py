@@ -51,8 +51,9 @@ def can_be_counted(history: NetworkHistory, host: HostRecord, upgrade: Upgrade) 
 
 
 def has_followed(history: NetworkHistory, host: HostRecord) -> bool:
-    return any(block.signed or not block.in_set for block in host.history.find_blocks(history.ending_began_at - MOVING_S, history.ending_began_at)) \
-        and host.history.runs[-1].chain == history.present_chain
+    blocks = host.history.find_blocks(history.ending_began_at - MOVING_S, history.ending_began_at)
+    is_on_chain = any(run.chain == history.present_chain and run.at < history.ending_began_at for run in host.history.runs)
+    return is_on_chain and (not blocks or any(block.signed or not block.in_set for block in blocks))
 
 
 def describe_status(host: HostRecord, at: float) -> str:

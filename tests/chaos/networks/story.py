@@ -25,6 +25,7 @@ LAUNCH, BLOCKS, CERTIFICATE, REOPENING = ("the launch of an attempt", "the first
 OWN_WORK = ("a queued request", "a turn", "a trial", "a maintenance", "a restore")
 HAPPENINGS = tuple(name for name in TEMPLATES if name not in NOT_ON_KIRA)
 NETWORK_ACCIDENTS = tuple(name for name in HAPPENINGS if name in ONLY_IN_NETWORKS)
+REFUSED_LAYOUTS = ("mount", "db_dir", "state/signed.json")  # with which an agent is not ready, so that several would end the story at the halt
 OWN_WORK_SHARE = 0.5  # of the upgrades, which come while a host has work of its own
 SECOND_UPGRADE_SHARE = 0.08
 KILL_SHARE = 0.1
@@ -60,7 +61,7 @@ def draw_hosts(seed: int, plot: Plot = NO_UPGRADE) -> dict[str, str]:
     for name, values in HOST_DIMENSIONS_IN_NETWORK.items():
         chance, plainest = random.Random(f"{seed} {name}"), next(iter(values))
         habit = pick(chance, values)
-        sharing = chance.sample(numbers, chance.choice((1, 2, 2, len(numbers))))
+        sharing = chance.sample(numbers, 1 if habit in REFUSED_LAYOUTS else chance.choice((1, 2, 2, len(numbers))))
         for number in numbers:
             value = habit if number in sharing else pick(chance, values) if name in ("driver", "pace") else plainest
             host |= {f"{number} {name}": value} if value != plainest else {}
