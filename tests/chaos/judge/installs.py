@@ -10,7 +10,9 @@ def find_latest_run(history: History, at: float) -> Run:
 
 
 def list_meanings(history: History, target: str, at: float) -> set[str]:
-    """Returns the versions that a target has stood for: there are several if the files in its folder were replaced."""
+    """Returns the versions that a target has stood for: there are several if the files in its folder were replaced. An image is
+    shown with its digest."""
+    target = target.partition("@")[0]
     return {status.targets[target] for status in history.statuses if status.at <= at and target in status.targets}
 
 

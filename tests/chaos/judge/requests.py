@@ -105,6 +105,7 @@ def has_outcome(history: History, request: Command, until: float) -> bool:
 
 
 def find_lost_request(history: History, status: Status, _: list[Block]) -> str:
+    """Judges the latest request. A maintenance is also over if someone else has started the node, which then signs again."""
     accepted = [command for command in history.find_commands(0, status.at, "reboot", "pause", "unpause")
                 if command.status == 0 and command.ended_at < status.at]
     if not accepted:
@@ -116,7 +117,8 @@ def find_lost_request(history: History, status: Status, _: list[Block]) -> str:
     if not is_at_rest(status):
         return ""
     if latest.is_a("pause"):
-        has_ended = history.find_commands(latest.at, status.at, *ENDS_MAINTENANCE) or (
+        is_started_by_others = any(latest.at < run.at <= status.at and run.by != Actor.STAGGER for run in history.runs)
+        has_ended = is_started_by_others or history.find_commands(latest.at, status.at, *ENDS_MAINTENANCE) or (
             history.count_events(latest.at, status.at, Event.HOST_BOOTED) and
             any("--until-boot" in command.line for command in history.find_commands(0, status.at, "pause")))
         return "" if has_ended else "a maintenance has ended by itself"
