@@ -10,7 +10,8 @@
 #     sh tests/run.sh seeds     all stories of the chaos test, then the other sweeps over seeds and moments; it takes hours, and
 #                               continues where it was stopped
 #     sh tests/run.sh real      real nodes and programs: sekaid, simd, CometBFT, cosmovisor, dockerd, systemd, serf, earlier
-#                               releases; those that are missing are built first, which needs Go (tests/real/README.md)
+#                               releases; those that are missing are built first, which needs Go (tests/real/README.md). It also
+#                               builds the presets that no other suite does
 #
 # In the first two no result depends on how fast the machine is. Ends with ctest's closing lines; the exit status is 0 when
 # everything was built and no test failed. Where CI is set, each run also leaves its results in build/RUN/junit.xml.
@@ -22,7 +23,7 @@ case "${1-}" in
 more) options=--lints target=all builds="dev san release" runs="gate unit" ;;
 long) options=--real target=all builds="dev san" runs="long san" ;;
 seeds) options="" target=chaos_tools builds=dev runs="" ;;
-real) options=--real target=all builds=dev runs=real ;;
+real) options=--real target=all builds="dev fuzz cov package-arm64" runs=real ;;
 *)
     echo "usage: sh tests/run.sh [more|long|seeds|real]" >&2
     exit 1

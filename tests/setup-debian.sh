@@ -4,9 +4,9 @@
 #     sh tests/setup-debian.sh            compiler, CMake, libraries, what the tests run on
 #     sh tests/setup-debian.sh --build    only what the program is built with
 #     sh tests/setup-debian.sh --package  also what the packages are made with, for both architectures
-#     sh tests/setup-debian.sh --lints      also what the lints run, and what this machine's packages are made with
-#     sh tests/setup-debian.sh --all          also what the fuzz and cov presets, the format lint and sweeps over MPI use
-#     sh tests/setup-debian.sh --real        also what the tests with real programs run in: containers, networks of their own
+#     sh tests/setup-debian.sh --lints    also what the lints run, and what this machine's packages are made with
+#     sh tests/setup-debian.sh --all      also what the lints, every preset and sweeps over MPI use
+#     sh tests/setup-debian.sh --real     also what every preset uses, and what the tests with real programs run in: containers, networks
 #
 # As root, or through sudo. Elsewhere than on Debian it only says what is needed.
 set -eu
@@ -18,8 +18,9 @@ packages="$building libcmocka-dev python3-pytest python3-zmq git spin dbus-daemo
 making="autoconf automake ca-certificates g++ gperf libtool make meson python3-jinja2"
 foreign="g++-aarch64-linux-gnu qemu-user-static"
 lints="$making ccache clang-format clang-tidy python3-venv lintian"
-extras="clang $lints libclang-rt-dev gcovr libopenmpi-dev openmpi-bin"
-real="$making $foreign ansible-core arch-test docker.io docker-compose faketime gpg gpg-agent iproute2 iptables libinih-dev mmdebstrap"
+presets="$making $foreign clang libclang-rt-dev gcovr"
+extras="$lints $presets libopenmpi-dev openmpi-bin"
+real="$presets ansible-core arch-test docker.io docker-compose faketime gpg gpg-agent iproute2 iptables libinih-dev mmdebstrap"
 
 case "${1-}" in
 "") ;;

@@ -1,4 +1,4 @@
-"""Fails when a test is in no suite of tests/run.sh, or when an entry of ctest selects no test.
+"""Fails when a test is in no suite of tests/run.sh, when an entry of ctest selects no test, or when no suite builds a preset.
 
     pytest's tests      an entry of ctest selects each of them
     Python files        pytest finds one that has test cases; a test_scripts.py runs one that is a script
@@ -45,6 +45,13 @@ def find_suite_labels(run_script: str, presets: dict[str, Any]) -> list[str]:
     names = " ".join(quoted or bare for quoted, bare in re.findall(r'\bruns=(?:"([^"]*)"|(\w+))', run_script)).split()
     names += ["sweep"] * ("--target sweeps" in run_script)
     return [preset["filter"]["include"]["label"] for preset in presets["testPresets"] if preset["name"] in names]
+
+
+def check_presets(run_script: str, presets: dict[str, Any]) -> Iterator[str]:
+    built = " ".join(map("".join, re.findall(r'\bbuilds=(?:"([^"]*)"|([\w-]+))|--workflow --preset ([\w-]+)', run_script))).split()
+    for preset in presets["configurePresets"]:
+        if not preset.get("hidden") and preset["name"] not in built:
+            yield f"CMakePresets.json: no suite of tests/run.sh builds the preset {preset['name']}"
 
 
 def select_tests(entry: Entry, node_ids: list[str]) -> set[str]:
@@ -115,7 +122,8 @@ def main() -> None:
     entries, node_ids = read_entries(json.loads(listing), root), collect_node_ids(root)
     compiled = {os.path.relpath(one["file"], root) for one in json.loads((build / "compile_commands.json").read_text())}
     files = [path for path in csource.tracked(root) if path.startswith("tests/")]
-    complaints = [*check_labels(entries, find_suite_labels(text_of("tests/run.sh"), json.loads(text_of("CMakePresets.json")))),
+    run_script, presets = text_of("tests/run.sh"), json.loads(text_of("CMakePresets.json"))
+    complaints = [*check_labels(entries, find_suite_labels(run_script, presets)), *check_presets(run_script, presets),
                   *check_selections(entries, node_ids), *check_python_files(files, text_of, entries, node_ids),
                   *check_c_files(files, compiled, entries)]
     print(*complaints, f"{len(entries)} entries of ctest, {len(node_ids)} tests of pytest, {len(complaints)} complaints", sep="\n")

@@ -31,6 +31,12 @@ def test_an_entry_that_selects_nothing_is_found():
     assert list(suites.check_selections([make_entry(FILE), make_entry(f"{FILE}::Gone")], NODE_IDS)) == ["entry: selects no test"]
 
 
+def test_a_preset_that_no_suite_builds_is_found():
+    presets = {"configurePresets": [{"name": "base", "hidden": True}, *({"name": name} for name in ("dev", "san", "pack", "pack-arm"))]}
+    complaints = suites.check_presets('a) builds=dev ;;\nb) builds="dev san" ;;\ncmake --workflow --preset pack &', presets)
+    assert [line.split()[-1] for line in complaints] == ["pack-arm"]
+
+
 def test_a_label_that_no_suite_runs_is_found():
     presets = {"testPresets": [{"name": name, "filter": {"include": {"label": f"^{name}$"}}} for name in ("unit", "lint", "idle")]}
     labels = suites.find_suite_labels('a) runs=unit ;;\nb) runs="lint unit" ;;', presets)
