@@ -43,7 +43,7 @@ stagger_test(test_reopen SOURCES test_reopen.c LIBS stagger_coord)
 stagger_fast_executable(test_upgrade_worlds "${upgrade_worlds}" stagger_coord)
 add_dependencies(first test_upgrade_worlds)
 stagger_command(test_upgrade_worlds model 300 test_upgrade_worlds)
-stagger_command(test_upgrade_worlds_all long 3600 test_upgrade_worlds --full)
+stagger_command(test_upgrade_worlds_all sweep 3600 test_upgrade_worlds --full)
 
 # --- the open draw ---
 

@@ -8,7 +8,7 @@ stagger_command(test_host_search_all long 3600 host_search 5)
 stagger_fast_executable(group_search group_search.c stagger_coord)
 add_dependencies(first group_search)
 stagger_command(test_group_search unit 120 group_search)
-stagger_command(test_group_search_all long 3600 group_search 5 1)
+stagger_command(test_group_search_all sweep 3600 group_search 5 1)
 
 if(STAGGER_LINTS) # once is enough, so in the builds with lints
     stagger_script(test_model model 300 PROPERTIES COST 20)

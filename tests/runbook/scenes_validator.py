@@ -428,7 +428,7 @@ exit 2
     world.wait_for("turn failed.*: panic: no such table; `stagger explain` shows what was tried$", 60)
 
 
-@scene("report_failed_turn", "its last turn failed", informs=True, limit_s=150)
+@scene("report_failed_turn", "its last turn failed", informs=True, limit_s=150, in_real_time=True)
 def dies_without_supervisor(world: World) -> None:
     """The new version signs some blocks and exits. The operator's commands start the node, and no supervisor restarts it."""
     net = world.devnet()

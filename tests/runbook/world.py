@@ -57,7 +57,7 @@ class Scene(NamedTuple):
     informs: bool  # no command is needed, and the concern may still be shown at the end
     limit_s: int
     chain: str
-    in_real_time: bool  # it sets a clock with libfaketime, which knows only the real one
+    in_real_time: bool  # it needs libfaketime, or a start of the node that takes time
     play: Callable[[World], Acts | None]
 
 
