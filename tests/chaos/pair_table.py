@@ -2,7 +2,7 @@
 from collections.abc import Collection
 from typing import Any
 
-from .networks.steps import NETWORK_STEPS, UPGRADE_COMMANDS
+from .networks.steps import NETWORK_STEPS
 from .pairs import ARRIVALS, HEIGHT, IN_PROGRESS, OWN_WORK, format_pair, name_happening
 from .steps import STEPS
 
@@ -12,13 +12,14 @@ HAPPENING_STEPS = ("install", "install an earlier version", "type", "restart the
                    "work without the agent", "agree on a height", "edit the agent's settings", "edit the node's settings", "restart the agent",
                    "kill the agent", "kill the node", "crash the host", "crash all hosts", "fill the disk", "cut the link", "halt the chain",
                    "jail the validator", "let a spare sign", "reset the node")
+FURTHER_COMMANDS = ("pause", "upgrade give-up", "upgrade retry", "upgrade trust")  # that the step "type" does not draw by itself
 
 
 def list_templates() -> dict[str, dict[str, Any]]:
     """Returns the beginning of a step for each command and accident."""
     templates = [{"do": name, **({"command": command} if command else {})} for name in HAPPENING_STEPS
                  for command in NETWORK_STEPS[name].choices.get("command", [""])]
-    return {name_happening(template): template for template in [*templates, *({"do": "type", "command": one} for one in UPGRADE_COMMANDS)]}
+    return {name_happening(template): template for template in [*templates, *({"do": "type", "command": one} for one in FURTHER_COMMANDS)]}
 
 
 TEMPLATES = list_templates()

@@ -49,11 +49,14 @@ def check_signing_states(history: NetworkHistory, host: HostRecord) -> Violation
 
 
 def check_whole_homes(history: NetworkHistory, host: HostRecord) -> Violations:
-    """Data, genesis and settings fit each other and the version. What the operator has replaced since the previous start is his matter."""
+    """Data, genesis and settings fit each other and the version. What the operator has replaced since the node last ran on whole data is his
+    matter."""
+    whole_at = 0.0
     for before, start in pairwise(host.starts):
         run, mark, versions = start.run, find_mark(start), host.history.versions
-        by_hand = host.history.count_events(before.run.at, run.at, Event.DATA_REPLACED_BY_HAND) or \
-            host.history.find_commands(before.run.at, run.at, "backup abandon")
+        whole_at = before.run.at if is_whole(before.run.marks) and find_mark(before) else whole_at
+        by_hand = host.history.count_events(whole_at, run.at, Event.DATA_REPLACED_BY_HAND) or \
+            host.history.find_commands(whole_at, run.at, "backup abandon")
         if start not in list_own_starts(history, host) or by_hand or not (is_whole(before.run.marks) or before.has_empty_data):
             continue
         if not start.has_empty_data and not is_whole(run.marks):

@@ -177,7 +177,6 @@ async def let_spare_sign(host: NetworkHost, seconds: float) -> None:
         host.recorder.log("spare", "stops")
 
 
-UPGRADE_COMMANDS = ("upgrade give-up", "upgrade retry", "upgrade trust")
 NETWORK_STEPS = STEPS | {
     "upgrade the network": StepKind(upgrade_network, 0, {"kind": tuple(PLAN_OPTIONS), "seconds": (60, 60, 60, 150),
                                                          "bad_build": ("", "", "", "", "", "exits early", "hangs", "wrong app hash")}),
