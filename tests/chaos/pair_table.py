@@ -12,7 +12,7 @@ HAPPENING_STEPS = ("install", "install an earlier version", "type", "restart the
                    "work without the agent", "agree on a height", "edit the agent's settings", "edit the node's settings", "restart the agent",
                    "kill the agent", "kill the node", "crash the host", "crash all hosts", "fill the disk", "cut the link", "halt the chain",
                    "jail the validator", "let a spare sign", "reset the node")
-FURTHER_COMMANDS = ("pause", "upgrade give-up", "upgrade retry", "upgrade trust")  # that the step "type" does not draw by itself
+FURTHER_COMMANDS = ("pause --reason work", "upgrade give-up", "upgrade retry", "upgrade trust")  # that the step "type" does not draw by itself
 
 
 def list_templates() -> dict[str, dict[str, Any]]:

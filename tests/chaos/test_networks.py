@@ -92,6 +92,7 @@ def test_a_wrong_start_is_found(forked, version, mark, genesis, signed, writer, 
 def test_the_data_of_the_halt_have_to_stay_unless_the_operator_removes_them(forked):
     forked.hosts[0].copies.insert(2, (300, [ON_NEW_CHAIN]))
     assert list_kinds(forked) == {"removed the last copy of the data of the halt before an attempt was final"}
+    forked.hosts[0].copies.insert(2, (300, [AT_HALT]))
     forked.hosts[0].history.events.append((300, Event.DATA_REPLACED_BY_HAND))
     assert list_kinds(forked) == set()
 

@@ -143,6 +143,10 @@ class NetworkHost(Host):
         switches = [one.last_height for one in history.upgrades if one.chain == history.present_chain and 0 < one.last_height < height]
         return Mark(1000 + self.snapshots, "", height, FIRST_TABLES, chain=history.present_chain, upgraded_at=max(switches, default=0))
 
+    def unpack_snapshot(self, signing_state: str) -> None:
+        super().unpack_snapshot(signing_state)
+        self.take_inventory()
+
     def take_inventory(self) -> None:
         super().take_inventory()
         if self.cluster.history.find_open_upgrade():

@@ -74,10 +74,11 @@ def has_data_of_halt(copies: list[Mark], upgrade: Upgrade) -> bool:
 
 
 def check_halt_data(history: NetworkHistory, host: HostRecord) -> Violations:
-    """The data of the halt are the way back, and stay until an attempt is final."""
+    """The data of the halt are the way back, and stay until an attempt is final. What the operator removes lies between two inventories of
+    one instant."""
     for upgrade in history.upgrades:
         for (before_at, before), (at, after) in pairwise(one for one in host.copies if upgrade.halted_at <= one[0] < upgrade.final_at):
-            by_hand = host.history.count_events(before_at, at, Event.DATA_REPLACED_BY_HAND)
+            by_hand = before_at == at and host.history.count_events(at, at, Event.DATA_REPLACED_BY_HAND)
             if has_data_of_halt(before, upgrade) and not has_data_of_halt(after, upgrade) and not by_hand:
                 yield Violation(at, "removed the last copy of the data of the halt before an attempt was final", upgrade.software)
 

@@ -17,13 +17,12 @@ from ..story import Story
 from .cluster import Cluster
 from .history import HALTING_KINDS
 from .host import NetworkHost
-from .steps import ENROLMENT_S, NETWORK_STEPS
+from .steps import NETWORK_STEPS, STILL_S
 
 OBSERVE_S = 30
 LOOK_S = 2 * BLOCK_S
 STEPS_S = 60 * 60
 LONGEST_STEP_S = 5 * 60  # after the last one has begun
-STILL_S = ENROLMENT_S + 150  # without a block: an attempt has been given up by then, and the next one has begun
 FOLLOW_S = 150  # for a host to follow, or to finish what it does
 ENDING_S = 4 * 60
 STEP_KEYS = ("do", "after", "wait", "kill", "host")

@@ -17,6 +17,7 @@ from .plain import PlainNode
 
 Drawn = dict[str, Any]
 ENROLMENT_S = 300  # the least that agents accept
+STILL_S = ENROLMENT_S + 150  # without a block: an attempt has been given up by then, and the next one has begun
 SCHEDULING_S = 70  # from the proposal until the plan is scheduled
 CONFIRMATION_S = 40  # after the halt, if the operators have not confirmed before
 ROLLING_S = 100  # for the turn of each validator
@@ -91,7 +92,8 @@ async def upgrade_network(host: NetworkHost, kind: str, seconds: float, version:
     """It is due in so many seconds after the vote. With `bad_build`, this host's binary behaves so, and not as those of the others."""
     cluster, history = host.cluster, host.cluster.history
     async with cluster.planning:
-        if not await wait_until(lambda: is_ready_for_plan(cluster), FINAL_S if history.upgrades else 120, every_s=BLOCK_S):
+        await wait_until(lambda: is_ready_for_plan(cluster) or now() - cluster.chains.present.last_block_at > STILL_S, FINAL_S, every_s=BLOCK_S)
+        if not is_ready_for_plan(cluster):
             return
         number, is_rolling = len(history.upgrades) + 1, kind not in HALTING_KINDS
         due_at = now() + SCHEDULING_S + seconds + is_rolling * ROLLING_S * cluster.layout.validators

@@ -101,7 +101,7 @@ def draw_work_at_upgrade(chance: random.Random, host: int) -> dict[str, Any]:
     work = chance.choice(OWN_WORK)
     step = draw_beginning(chance, work) | {"host": host}
     if work == "a maintenance" and chance.random() < 0.5:  # in which the node still runs
-        step = complete_step(chance, TEMPLATES["`pause`"]) | {"host": host}
+        step = complete_step(chance, TEMPLATES["`pause --reason work`"]) | {"host": host}
     if work == "a queued request":
         return step | {"after": "the upgrade's time", "wait": -chance.choice((10, 40))}
     return step | {"after": "the beginning", "wait": 0} | ({"version": {"behaviour": "hangs"}} if work == "a turn" and chance.random() < 0.5 else {})
