@@ -2,17 +2,17 @@
 import random
 from typing import Any
 
-from .networks.steps import NETWORK_STEPS
 from .pair_table import ONLY_IN_NETWORKS, TEMPLATES
 from .pairs import HEIGHT, OWN_WORK
+from .steps import STEPS, StepKind
 from .story import SDKS, Story, draw_general_story, draw_version
 
 HAPPENINGS = (*(name for name in TEMPLATES if name not in ONLY_IN_NETWORKS), HEIGHT)
 
 
-def complete_step(chance: random.Random, template: dict[str, Any]) -> dict[str, Any]:
+def complete_step(chance: random.Random, template: dict[str, Any], kinds: dict[str, StepKind] = STEPS) -> dict[str, Any]:
     """Draws the arguments that the template leaves open."""
-    kind = NETWORK_STEPS[template["do"]]
+    kind = kinds[template["do"]]
     drawn = {name: chance.choice(values) for name, values in kind.choices.items()}
     return {"do": template["do"]} | drawn | ({"version": draw_version(chance)} if kind.draws_version else {}) | template
 
@@ -42,7 +42,7 @@ def draw_pair_story(seed: int) -> Story:
                                    *(draw_happening(chance, name) | {"after": work, "wait": 0} for name in names)]
     host = {name: value for name, value in draw_general_story(seed).host.items() if name not in ("configuration", "state_file", "room")}
     chains = {"kira", "dcl", "cosmos"} - ({"kira"} if any(step["do"] == "agree on a height" for step in steps) else set())
-    chains = chains.intersection(*(kind.chains for step in steps if (kind := NETWORK_STEPS[step["do"]]).chains))
+    chains = chains.intersection(*(kind.chains for step in steps if (kind := STEPS[step["do"]]).chains))
     host["chain"] = min(chains, key=("kira", "dcl", "cosmos").index) if len(chains) < 3 else chance.choice(("kira", "dcl"))
     if any(step["do"] == "agree on a height" for step in steps):
         host["sdk"] = chance.choice(SDKS)

@@ -1,4 +1,5 @@
 """Checks the draw of networks and the table of pairs, and that each rule of the networks' judge can be violated."""
+import inspect
 from dataclasses import replace
 
 import pytest
@@ -23,6 +24,8 @@ from tests.chaos.networks.history import (
     Start,
     Upgrade,
 )
+from tests.chaos.networks.play import STEP_KEYS
+from tests.chaos.networks.steps import NETWORK_STEPS
 from tests.chaos.pair_table import (
     IMPOSSIBLE,
     TEMPLATES,
@@ -32,6 +35,7 @@ from tests.chaos.pair_table import (
 )
 from tests.chaos.pairs import IN_PROGRESS, format_pair, name_happening
 from tests.chaos.seeds import PAIR_SEEDS, draw_any_story
+from tests.chaos.steps import STEPS
 
 OLD, NEW = Version("v0.4.13", 1300, "v0.4.13"), Version("v0.4.14", 1401, "v0.4.14")
 OLD_GENESIS, NEW_GENESIS = Genesis("kira-1", OLD.software, 1, "old"), Genesis("kira-2", NEW.software, 1, "new")
@@ -133,6 +137,12 @@ def test_the_seeds_aim_at_nearly_all_pairs():
     dealt = [pair for pair in list_possible() if pair[1] in TEMPLATES]
     assert sum(format_pair(*pair) in aimed for pair in dealt) > 0.98 * len(dealt)
     assert stories[-1] == draw_any_story(10300)
+
+
+def test_each_step_has_the_arguments_that_it_takes():
+    for seeds, kinds in ((PAIR_SEEDS, STEPS), (range(10001, 10301), NETWORK_STEPS)):
+        for step in (step for seed in seeds for step in draw_any_story(seed).steps):
+            inspect.signature(kinds[step["do"]].run).bind("host", **{name: value for name, value in step.items() if name not in STEP_KEYS})
 
 
 def test_the_report_names_what_is_missing_and_what_was_wrongly_called_impossible():

@@ -14,6 +14,7 @@ from .dimensions import (
     select_plainest,
 )
 from .layout import read_layout
+from .steps import NETWORK_STEPS
 
 WORKING = {"good": 5, "starts slowly": 1, "migrates": 1, "ignores SIGTERM": 1}
 FAILING = {"exits early": 3, "hangs": 1, "signs nothing": 1}
@@ -52,6 +53,10 @@ PLOTS = (Plot("fork", WORKING, (NEAR, STOP, AGREEMENT, REOPENING)),
          Plot("fork", SILENT, (NEAR, LAUNCH, CERTIFICATE)))
 
 
+def complete_network_step(chance: random.Random, template: dict[str, Any]) -> dict[str, Any]:
+    return complete_step(chance, template, NETWORK_STEPS)
+
+
 def draw_hosts(seed: int, plot: Plot = NO_UPGRADE) -> dict[str, str]:
     """Operators copy from each other, so a value that is not plain is often on two hosts, or on all."""
     drawn = {name: pick(random.Random(f"{seed} {name}"), values) for name, values in NETWORK_DIMENSIONS.items()}
@@ -77,8 +82,8 @@ def draw_upgrade(chance: random.Random, kind: str, behaviours: dict[str, int], w
     name = pick(chance, behaviours)
     version = {"behaviour": name, "seconds": chance.choice(BEHAVIOURS[name].seconds[:2]), "converts_data": chance.random() < 0.3,
                "rewrites_settings": chance.random() < 0.15}
-    return complete_step(chance, {"do": "upgrade the network", "kind": kind, "version": {key: value for key, value in version.items() if value},
-                                  "after": "the beginning", "wait": wait})
+    return complete_network_step(chance, {"do": "upgrade the network", "kind": kind, "version": {key: value for key, value in version.items() if value},
+                                          "after": "the beginning", "wait": wait})
 
 
 def deal_happening(seed: int, phase: str) -> str:
@@ -93,7 +98,7 @@ def draw_work_and_accident(chance: random.Random, number: int, host: int) -> lis
     """Returns steps for the `number`-th pair of a host's own work with an accident that only a network has."""
     work, name = OWN_WORK[number % len(OWN_WORK)], NETWORK_ACCIDENTS[number // len(OWN_WORK) % len(NETWORK_ACCIDENTS)]
     return [draw_beginning(chance, work) | {"after": "the beginning", "wait": 0, "host": host},
-            complete_step(chance, TEMPLATES[name]) | {"after": work, "wait": 0, "host": host}]
+            complete_network_step(chance, TEMPLATES[name]) | {"after": work, "wait": 0, "host": host}]
 
 
 def draw_work_at_upgrade(chance: random.Random, host: int) -> dict[str, Any]:
@@ -101,7 +106,7 @@ def draw_work_at_upgrade(chance: random.Random, host: int) -> dict[str, Any]:
     work = chance.choice(OWN_WORK)
     step = draw_beginning(chance, work) | {"host": host}
     if work == "a maintenance" and chance.random() < 0.5:  # in which the node still runs
-        step = complete_step(chance, TEMPLATES["`pause --reason work`"]) | {"host": host}
+        step = complete_network_step(chance, TEMPLATES["`pause --reason work`"]) | {"host": host}
     if work == "a queued request":
         return step | {"after": "the upgrade's time", "wait": -chance.choice((10, 40))}
     return step | {"after": "the beginning", "wait": 0} | ({"version": {"behaviour": "hangs"}} if work == "a turn" and chance.random() < 0.5 else {})
@@ -118,9 +123,9 @@ def draw_network_story(seed: int) -> Story:
         steps += draw_work_and_accident(chance, seed // len(PLOTS), chance.randrange(7))
     if plot.kind and chance.random() < SECOND_UPGRADE_SHARE:
         steps.append(draw_upgrade(chance, chance.choice(("switch", "fork")), WORKING | FAILING, 120))
-    steps += [complete_step(chance, TEMPLATES[deal_happening(seed, phase)]) | {"after": phase, "wait": 0} for phase in plot.phases]
+    steps += [complete_network_step(chance, TEMPLATES[deal_happening(seed, phase)]) | {"after": phase, "wait": 0} for phase in plot.phases]
     for name in chance.sample([*HAPPENINGS, *["install", "let a spare sign"] * 8], 0 if plot.phases else 2):
-        steps.append(complete_step(chance, TEMPLATES[name]) | {"after": "the beginning", "wait": chance.choice((0, 60, 150, 300))})
+        steps.append(complete_network_step(chance, TEMPLATES[name]) | {"after": "the beginning", "wait": chance.choice((0, 60, 150, 300))})
     for step in steps:
         step.setdefault("host", chance.randrange(7))
         if chance.random() < KILL_SHARE:
