@@ -31,7 +31,8 @@ def draw_beginning(chance: random.Random, work: str) -> dict[str, Any]:
 
 
 def draw_happening(chance: random.Random, name: str) -> dict[str, Any]:
-    return complete_step(chance, {"do": "upgrade the chain", "blocks": 15} if name == HEIGHT else TEMPLATES[name])
+    step = complete_step(chance, {"do": "upgrade the chain", "blocks": 15} if name == HEIGHT else TEMPLATES[name])
+    return step | {"version": {"behaviour": "good"}} if step["do"] == "agree on a height" else step
 
 
 def draw_pair_story(seed: int) -> Story:
