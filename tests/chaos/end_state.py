@@ -29,7 +29,8 @@ def list_paths(*tops: Path) -> Iterator[str]:
 
 def list_settings(host: Host) -> Iterator[str]:
     for file in (*HOME.glob("config/*.toml"), *CONFIG.parent.rglob("*.conf")):
-        yield from (f"{file.name}: {line}" for line in file.read_text(errors="replace").splitlines() if line)
+        text = re.sub(r"[0-9a-f]{64}@", "KEY@", file.read_text(errors="replace"))  # each run has new gossip keys
+        yield from (f"{file.name}: {line}" for line in text.splitlines() if line)
     if chain_id := re.search(r'"chain_id": *"([^"]*)"', GENESIS.read_text(errors="replace") if GENESIS.exists() else ""):
         yield f"{GENESIS.name}: {chain_id[1]}"  # the rest of an exported one depends on when things happened
     for container in host.driver.containers if isinstance(host.driver, DockerDriver) else ():

@@ -140,7 +140,7 @@ class Node:
             self.run.asked_to_stop_at = min(self.run.asked_to_stop_at, now())
             pulse(self.nodes.stopping)
             if not self.ignores_sigterm:
-                asyncio.get_running_loop().call_later(self.shutdown_s, self.puppet.tell, "exit 0")
+                asyncio.get_running_loop().call_later(self.shutdown_s, self.shut_down)
         elif line == f"!ended {HALTED_STATUS}":
             self.puppet.tell(f"exit {HALTED_STATUS}")
             pulse(self.nodes.stopping)
@@ -151,6 +151,9 @@ class Node:
             self.answers.put_nowait(line)
         elif is_alive(self.puppet.pid):
             self.copy_output(line)
+
+    def shut_down(self) -> None:
+        self.puppet.tell("exit 0")
 
     def panic(self, error: Exception, quietly: bool = False) -> None:
         if self.run.panic or not is_alive(self.puppet.pid):

@@ -1,6 +1,7 @@
 """Plays sekaid on one of several hosts. Beyond the node of a story with one host, it starts a chain from a genesis, exports its state, has
 peers, and can sign through a remote signer."""
 import asyncio
+import contextlib
 import dataclasses
 import json
 import re
@@ -23,7 +24,7 @@ from ..host.disks import (
 from ..host.node import Node, Nodes, Panic
 from ..host.page_cache import mark_synced
 from ..machine.clock import Clock
-from ..machine.processes import Processes
+from ..machine.processes import Processes, is_alive
 from ..machine.puppets import Puppet
 from ..network import DEVNET, FOLDER
 from ..recorder import Recorder
@@ -167,12 +168,25 @@ class NetworkNode(Node):
             self.peer.chain = ""
             self.seat.links.update()
 
+    def shut_down(self) -> None:
+        """It can have signed at this very instant."""
+        with contextlib.suppress(OSError):
+            if self.is_serving and is_alive(self.puppet.pid):
+                self.copy_file("priv_validator_state.json", self.disks.state_file)
+        super().shut_down()
+
     def copy_file(self, name: str, to: Path) -> None:
         if name == "priv_validator_state.json" and self.signer_states is not None:
             self.signer_states[self.find_chain_id()] = (self.private_home / USUAL_STATE_FILE).read_text()
             return
         before = self.copied.get(name)
-        super().copy_file(name, to)
+        try:
+            super().copy_file(name, to)
+        except OSError:  # the disk is full; the devnet's node has sent its vote, which a real one does only after this write
+            with contextlib.suppress(OSError), to.open("r+") as file:
+                file.write((self.private_home / "data" / name).read_text())
+                file.truncate()
+            raise
         if name == "priv_validator_state.json" and self.copied[name] is not before:
             state = json.loads(self.copied[name])
             self.start.last_state = int(state["height"]), state["round"], state["step"]
