@@ -47,7 +47,7 @@ def parse_expectation(text: str) -> int | list[str]:
     if text.isdecimal():
         return int(text)
     if unknown := [name for name in text.split(",") if name not in RULES]:
-        raise argparse.ArgumentTypeError(f"{unknown[0]!r} is none of {', '.join(RULES)}")
+        raise argparse.ArgumentTypeError(f"{unknown[0]!r} is not among {', '.join(RULES)}")
     return text.split(",")
 
 

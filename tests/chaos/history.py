@@ -215,7 +215,7 @@ class History:
     pages: list[tuple[float, str]] = field(default_factory=list)  # the urgent messages that the pager of a calm story has got
     moments: list[str] = field(default_factory=list)  # at which the agent could have been killed: moments.py
     end_state: EndState = field(default_factory=dict)
-    pairs: set[str] = field(default_factory=set)  # of what was in progress, and what happened meanwhile
+    pairs: set[str] = field(default_factory=set)  # of what was in progress, and what happened at the same time
     lines: list[tuple[float, str, str]] = field(default_factory=list)  # time, who, text: the log of the whole story
 
     def count_events(self, since: float, until: float, *kinds: Event) -> int:

@@ -3,7 +3,16 @@ from collections.abc import Collection
 from typing import Any
 
 from .networks.steps import NETWORK_STEPS
-from .pairs import ARRIVALS, HEIGHT, IN_PROGRESS, OWN_WORK, format_pair, name_happening
+from .pairs import (
+    ARRIVALS,
+    BARRED,
+    HEIGHT,
+    IN_PROGRESS,
+    NEAR,
+    OWN_WORK,
+    format_pair,
+    name_happening,
+)
 from .steps import STEPS
 
 # The steps that are commands or accidents. The others set a story up, or happen to something else than the host; an upgrade counts when its
@@ -30,12 +39,12 @@ ONLY_IN_NETWORKS = (*(name for name, step in TEMPLATES.items() if step["do"] not
 
 # What is in progress, what happens, and why never both.
 IMPOSSIBLE: list[tuple[Collection[str], Collection[str], str]] = [
-    (["the wait of a barred validator"], HAPPENINGS,
+    ([BARRED], HAPPENINGS,
      "a validator is barred by a signature at an attempt's first height, and each attempt begins above all that a devnet's node can have signed"),
     (PHASES, NOT_ON_KIRA, "only KIRA halts so; its plans have times and not heights, and its devnet jails no one"),
-    ([phase for phase in PHASES if phase != "a plan that is near"], [name for name in ARRIVALS if name != HEIGHT],
+    ([phase for phase in PHASES if phase != NEAR], [name for name in ARRIVALS if name != HEIGHT],
      "the next plan needs a vote, and the nodes take no transactions until they have reopened"),
-    (["a plan that is near"], ["the time of a rolling upgrade"], "KIRA has one plan at a time"),
+    ([NEAR], ["the time of a rolling upgrade"], "KIRA has one plan at a time"),
 ]
 
 

@@ -1,11 +1,20 @@
-"""Names what is in progress on a host, and what happens meanwhile. Most faults lie in such a pair; pair_table.py lists them all."""
+"""Names what is in progress on a host, and what happens at the same time. Most faults lie in such a pair; pair_table.py lists them all."""
 from typing import Any
 
-HALT_PHASES = {"PREPARING": "a plan that is near", "READY": "a plan that is near", "HALTED": "the wait at the halt", "STOPPING": "the stop at the halt",
-               "BUILDING": "the build of an attempt", "AGREEING": "the agreement on a genesis", "BARRED": "the wait of a barred validator",
-               "LAUNCHED": "the launch of an attempt", "ENROLLED": "the first blocks of an attempt", "FAILED": "the wait for a certificate"}
-OWN_WORK = ("a queued request", "a turn", "a trial", "a maintenance", "an armed height", "a restore")
+NEAR = "a plan that is near"
+WAIT = "the wait at the halt"
+STOP = "the stop at the halt"
+BUILD = "the build of an attempt"
+AGREEMENT = "the agreement on a genesis"
+BARRED = "the wait of a barred validator"
+LAUNCH = "the launch of an attempt"
+BLOCKS = "the first blocks of an attempt"
+CERTIFICATE = "the wait for a certificate"
 REOPENING = "the reopening of the mempool"
+HALT_PHASES = {"PREPARING": NEAR, "READY": NEAR, "HALTED": WAIT, "STOPPING": STOP, "BUILDING": BUILD, "AGREEING": AGREEMENT, "BARRED": BARRED,
+               "LAUNCHED": LAUNCH, "ENROLLED": BLOCKS, "FAILED": CERTIFICATE}  # by the state in `status`
+ARMED_HEIGHT = "an armed height"
+OWN_WORK = ("a queued request", "a turn", "a trial", "a maintenance", ARMED_HEIGHT, "a restore")
 IN_PROGRESS = (*OWN_WORK, *dict.fromkeys(HALT_PHASES.values()), REOPENING)
 HEIGHT = "an upgrade's height"
 ARRIVALS = (HEIGHT, "the time of a rolling upgrade", "the halt of a switch", "the halt of a fork")
@@ -19,7 +28,7 @@ def list_work(status: dict[str, Any] | None) -> list[str]:
     upgrade, errand, is_queued = status.get("upgrade") or {}, status.get("errand"), status.get("state") in QUEUED_STATES
     is_true = {"a queued request": errand in ("reboot", "maintenance") and is_queued, "a turn": errand == "reboot" and not is_queued,
                "a trial": status.get("trial"), "a maintenance": errand == "maintenance" and not is_queued,
-               "an armed height": (upgrade.get("agreed") or {}).get("armed"), "a restore": (status.get("runtime") or {}).get("step") == "restore"}
+               ARMED_HEIGHT: (upgrade.get("agreed") or {}).get("armed"), "a restore": (status.get("runtime") or {}).get("step") == "restore"}
     return [name for name in OWN_WORK if is_true[name]] + ([HALT_PHASES[upgrade["state"]]] if upgrade.get("state") in HALT_PHASES else [])
 
 

@@ -70,7 +70,7 @@ class Report:
                 if name in judged and invariant not in judged[name] and invariant not in self.ignored]
 
     def format_unlisted(self) -> str:
-        """Returns the lines that expected.txt lacks. The kind of violation stands in for the comment that a person has to write."""
+        """Returns the lines that expected.txt lacks. Each comment is only the kind of violation, which a person has to rewrite."""
         return "\n".join(f"\n# {kind}\n" + "\n".join(f"{name} {invariant}" for name in names)
                          for (invariant, kind), names in self.group_failures(listed=False).items())
 

@@ -37,7 +37,7 @@ class Result:
     history: History = field(default_factory=History)
     violations: dict[tuple[str, str], Violation] = field(default_factory=dict)
     reached: Counter[str] = field(default_factory=Counter)
-    pairs: set[str] = field(default_factory=set)  # of what was in progress and what happened meanwhile
+    pairs: set[str] = field(default_factory=set)  # of what was in progress and what happened at the same time
     error: str = ""  # of the harness
     lag_s: float = 0
     processor_s: float = 0
@@ -75,7 +75,7 @@ def build_released(build: Path, commit: str) -> Path:
 
 class Runner:
     def __init__(self, build: Path, program: Path, devnet: Path, jobs: int, scratch: Path, keep: Path | None = None) -> None:
-        """The programs are copied into `scratch`, so that a build can go on while the stories run. The hosts' files are copied into `keep`."""
+        """The programs are copied into `scratch`, so that a build can continue while the stories run. The hosts' files are copied into `keep`."""
         self.templates, self.jobs, self.keep = build / "chaos", jobs, keep
         self.processors = sorted(os.sched_getaffinity(0))
         sources = {STAGGER: program, network.DEVNET: devnet, clock.DRIVER: build / "tests/libchaos_driver.so",

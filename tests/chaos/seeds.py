@@ -1,10 +1,10 @@
-"""Says which kind of story a seed stands for."""
-from .networks.story import draw_network_story
+"""Says which kind of story a seed draws."""
+from .networks.story import FIRST_SEED, draw_network_story
 from .pair_stories import draw_pair_story
 from .story import Story, draw_story
 
 PAIR_SEEDS = range(3001, 3301)
-NETWORK_SEEDS = range(10001, 100000)
+NETWORK_SEEDS = range(FIRST_SEED, 100000)
 
 
 def draw_any_story(seed: int) -> Story:

@@ -23,6 +23,7 @@ from tests.chaos.networks.history import (
     NetworkHistory,
     Start,
     Upgrade,
+    Vote,
 )
 from tests.chaos.networks.play import STEP_KEYS
 from tests.chaos.networks.steps import NETWORK_STEPS
@@ -73,7 +74,7 @@ def forked():
 
 def list_kinds(history):
     checks = (judge_hosts.check_signing_states, judge_hosts.check_whole_homes, judge_hosts.check_halt_data, judge_hosts.check_eras,
-              judge_hosts.check_verdicts, judge_hosts.check_stillness, judge_hosts.check_group)
+              judge_hosts.check_verdicts, judge_hosts.check_stillness, judge_hosts.check_group, judge_hosts.check_votes)
     found = [violation for host in history.hosts for check in checks for violation in check(history, host)]
     return {violation.kind for violation in (*found, *judge_outcome.check_one_chain(history), *judge_outcome.check_network_returns(history))}
 
@@ -98,6 +99,13 @@ def test_the_data_of_the_halt_have_to_stay_unless_the_operator_removes_them(fork
     assert list_kinds(forked) == {"removed the last copy of the data of the halt before an attempt was final"}
     forked.hosts[0].copies.insert(2, (300, [AT_HALT]))
     forked.hosts[0].history.events.append((300, Event.DATA_REPLACED_BY_HAND))
+    assert list_kinds(forked) == set()
+
+
+def test_two_votes_in_a_round_are_found_unless_the_operator_has_replaced_the_state(forked):
+    forked.double_votes.append(Vote(300, "0", "kira-2", 7, 0, "AB"))
+    assert list_kinds(forked) == {"its key has signed two blocks in one round"}
+    forked.hosts[0].history.events.append((200, Event.DATA_REPLACED_BY_HAND))
     assert list_kinds(forked) == set()
 
 

@@ -310,9 +310,9 @@ class Checks(unittest.TestCase):
         history, trace = made("--seed", "2")
         ran = turns(trace[0], [Node(history)], "--all")
         self.assertEqual(ran.status, 0, ran)
-        self.assertTrue(any("commit of block 200: not to be had" in note for note in ran.notes), ran)
+        self.assertTrue(any("commit of block 200: not available" in note for note in ran.notes), ran)
         ran = turns(trace[0], [Node(history, top=199)], "--all")
-        self.assertFalse(any("not to be had" in note for note in ran.notes), ran)
+        self.assertFalse(any("not available" in note for note in ran.notes), ran)
 
 
 def places_of(value):

@@ -53,7 +53,7 @@ class Verdicts:
             (self.folder / name).touch()
             return ""
         complaint = lint(file)
-        if name and not complaint and name == self.hash_inputs(file):  # it may have been edited meanwhile
+        if name and not complaint and name == self.hash_inputs(file):  # it may have been edited during the check
             self.folder.mkdir(parents=True, exist_ok=True)
             (self.folder / name).touch()
         return complaint

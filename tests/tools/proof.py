@@ -136,8 +136,10 @@ def list_host_rows():
     """Returns a row for each invariant of the chaos test."""
     judge = (SOURCE / "tests" / "chaos" / "judge" / "__init__.py").read_text()
     broken = re.findall(r"^([A-Z_]+)  .*\n    by chaos ([a-z-]+) (\d+)$", (SOURCE / "tests" / "mutations" / "variants.txt").read_text(), re.MULTILINE)
-    return [row(f"`{name}`", f"`{function}()`", ", ".join(f"{variant} (seed {seed})" for variant, by, seed in broken if by == name))
-            for name, function in re.findall(r'"([a-z-]+)": Invariant\((\w+)', judge)]
+    networks = (SOURCE / "tests" / "chaos" / "networks" / "judge.py").read_text()
+    checks = re.findall(r'"([a-z-]+)": Invariant\((check_\w+)', judge) + re.findall(r'"([a-z-]+)": (check_\w+)', networks)
+    return [row(f"`{name}`", ", ".join(f"`{function}()`" for checked, function in checks if checked == name),
+                ", ".join(f"{variant} (seed {seed})" for variant, by, seed in broken if by == name)) for name in dict(checks)]
 
 
 def list_group_variants():

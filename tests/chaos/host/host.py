@@ -224,12 +224,17 @@ class Host:
 
     def create_version(self, drawn: dict[str, Any], for_upgrade: bool = False) -> Version:
         """A version that is created after an upgrade's height can follow the upgraded chain."""
-        behaviour, number = BEHAVIOURS[drawn["behaviour"]], len(self.history.versions)
-        upgraded = for_upgrade or self.network.is_upgraded
+        number, upgraded = len(self.history.versions), for_upgrade or self.network.is_upgraded
         name = UPGRADE_NAME if for_upgrade and UPGRADE_NAME not in self.history.versions else f"v1.{6 if upgraded else 5}.{number}"
-        version = Version(name, 100 * upgraded + number, UPGRADE_NAME if upgraded else self.network.chain.software, drawn["behaviour"],
-                          behaviour.works, drawn.get("seconds", 0), behaviour.converts_data or drawn.get("converts_data", False),
-                          drawn.get("rewrites_settings", False))
+        return self.add_version(name, UPGRADE_NAME if upgraded else self.network.chain.software, drawn)
+
+    def rank_software(self, software: str) -> int:
+        return int(software == UPGRADE_NAME)
+
+    def add_version(self, name: str, software: str, drawn: dict[str, Any]) -> Version:
+        behaviour, rank = BEHAVIOURS[drawn["behaviour"]], 100 * self.rank_software(software) + len(self.history.versions)
+        version = Version(name, rank, software, drawn["behaviour"], behaviour.works, drawn.get("seconds", 0),
+                          behaviour.converts_data or drawn.get("converts_data", False), drawn.get("rewrites_settings", False))
         self.history.versions[name] = version
         self.puppets.roles[name] = functools.partial(self.nodes.play, version=version, behave=behaviour.behave)
         return version

@@ -146,7 +146,7 @@ int open(const char *path, int flags, ...)
 
 /* --- syncs --- */
 
-/* Tells the harness what has been synced, and waits until it has taken note. Inode 0 stands for all files of the device, and device 0
+/* Tells the harness what has been synced, and waits until it has taken note. Inode 0 means all files of the device, and device 0
  * for all devices. */
 static void report_sync(dev_t device, ino_t inode, off_t length)
 {

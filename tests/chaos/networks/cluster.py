@@ -31,7 +31,7 @@ class Cluster:
         self.user = NodeUser(is_root=drawn["node_user"] == "root")
         self.chains = Chains(history, processes, recorder, self.user)
         self.chains.on_block, self.chains.on_halt = self.pass_block_on, self.announce_halt
-        self.links = Links(self.user)
+        self.links = Links()
         self.hosts: list[NetworkHost] = []
         self.root = TASK_ROOT.get()  # of what belongs to no host
         self.proposals = 0

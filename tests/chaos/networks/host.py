@@ -1,12 +1,10 @@
 """One of several hosts: its layout, its place among the others, and what `stagger setup` is told about those."""
 import asyncio
-import functools
 import shutil
 from typing import TYPE_CHECKING, Any
 
 from ..history import History, Mark, Version
 from ..host.agent import STAGGER
-from ..host.behaviours import BEHAVIOURS
 from ..host.disks import FAST_DISK, FIRST_TABLES, HOME, format_signing_state
 from ..host.host import Host
 from ..host.node import Nodes
@@ -118,14 +116,8 @@ class NetworkHost(Host):
         software = self.cluster.find_needed_software()
         return self.add_version(f"{software}.{len(self.history.versions)}" if self.history.versions else software, software, drawn)
 
-    def add_version(self, name: str, software: str, drawn: dict[str, Any]) -> Version:
-        behaviour = BEHAVIOURS[drawn["behaviour"]]
-        rank = 100 * int(software.rpartition(".")[2]) + len(self.history.versions)
-        version = Version(name, rank, software, drawn["behaviour"], behaviour.works, drawn.get("seconds", 0),
-                          behaviour.converts_data or drawn.get("converts_data", False), drawn.get("rewrites_settings", False))
-        self.history.versions[name] = version
-        self.puppets.roles[name] = functools.partial(self.nodes.play, version=version, behave=behaviour.behave)
-        return version
+    def rank_software(self, software: str) -> int:
+        return int(software.rpartition(".")[2])
 
     # --- during the story ---
 

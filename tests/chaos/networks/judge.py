@@ -13,6 +13,7 @@ from .judge_hosts import (
     check_signing_states,
     check_stillness,
     check_verdicts,
+    check_votes,
     check_whole_homes,
     find_first_break,
 )
@@ -24,7 +25,7 @@ BEFORE_HALT = ("state-rises", "whole", "same-era", "good-stays", "never-jailed")
 NOT_IN_NETWORKS = ("group-keeps", "halts-at-height", "recovers")
 HOST_CHECKS: dict[str, Callable[[NetworkHistory, HostRecord], Violations]] = {
     "state-rises": check_signing_states, "whole": check_whole_homes, "nothing-lost": check_halt_data, "same-era": check_eras,
-    "runs-installed": check_verdicts, "ok-is-recent": check_stillness, "group-keeps": check_group}
+    "runs-installed": check_verdicts, "ok-is-recent": check_stillness, "group-keeps": check_group, "one-signer": check_votes}
 NETWORK_CHECKS: dict[str, Callable[[NetworkHistory], Violations]] = {"one-chain": check_one_chain, "network-returns": check_network_returns}
 
 

@@ -48,6 +48,15 @@ def check_signing_states(history: NetworkHistory, host: HostRecord) -> Violation
             seen[chain_id] = known, run.at
 
 
+def check_votes(history: NetworkHistory, host: HostRecord) -> Violations:
+    """The chain itself shows whether a key has signed twice. That is the operator's doing if he has started a spare, or has reset the state."""
+    for vote in (vote for vote in history.double_votes if vote.address == host.address):
+        was_reset = host.history.count_events(0, vote.at, Event.DATA_REPLACED_BY_HAND) or \
+            host.history.find_commands(0, vote.at, "signing-state reset", "forget")
+        if not was_reset and not host.history.shifts:
+            yield Violation(vote.at, "its key has signed two blocks in one round", f"{vote.chain_id}: height {vote.height}, round {vote.round}")
+
+
 def check_whole_homes(history: NetworkHistory, host: HostRecord) -> Violations:
     """Data, genesis and settings fit each other and the version. What the operator has replaced since the node last ran on whole data is his
     matter."""

@@ -9,7 +9,6 @@ import socket
 from dataclasses import dataclass
 from pathlib import Path
 
-from ..host.node_user import NodeUser
 from ..machine.processes import list_processes
 from ..machine.roots import Root
 from ..machine.sandbox import libc
@@ -44,8 +43,7 @@ class Peer:
 
 
 class Links:
-    def __init__(self, user: NodeUser) -> None:
-        self.user = user
+    def __init__(self) -> None:
         self.peers: list[Peer] = []
         CUTS.mkdir()
 

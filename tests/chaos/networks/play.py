@@ -25,6 +25,7 @@ STEPS_S = 60 * 60
 LONGEST_STEP_S = 5 * 60  # after the last one has begun
 FOLLOW_S = 150  # for a host to follow, or to finish what it does
 ENDING_S = 4 * 60
+REVIVAL_S = 90  # in which the operators' commands have to bring a halted chain back, or the story ends
 STEP_KEYS = ("do", "after", "wait", "kill", "host")
 
 
@@ -155,6 +156,15 @@ async def help_host(host: NetworkHost) -> None:
         await asyncio.sleep(OBSERVE_S)
 
 
+async def help_all_hosts(cluster: Cluster) -> None:
+    helpers = [cluster.start_on(host, help_host(host)) for host in cluster.hosts]
+    await asyncio.wait(helpers, timeout=REVIVAL_S)
+    if now() - cluster.chains.present.last_block_at < REVIVAL_S:
+        await asyncio.wait(helpers, timeout=ENDING_S - REVIVAL_S)
+    for helper in helpers:
+        helper.cancel()
+
+
 async def look_last(host: NetworkHost) -> None:
     await host.agent.ask_status()
     host.take_inventory()
@@ -180,7 +190,5 @@ async def tell_network_story(story: Story, cluster: Cluster) -> None:
     await cluster.run_on_all(end_accidents)
     await wait_until(lambda: has_settled(cluster, steps.last_began_at), STEPS_S, every_s=BLOCK_S)
     history.ending_began_at = now()
-    helpers = [cluster.start_on(host, help_host(host)) for host in cluster.hosts]
-    for helper in (await asyncio.wait(helpers, timeout=ENDING_S))[1]:
-        helper.cancel()
+    await help_all_hosts(cluster)
     await cluster.run_on_all(look_last)

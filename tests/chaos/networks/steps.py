@@ -155,7 +155,7 @@ async def reset_node(host: NetworkHost, stops_agent: bool) -> None:
 
 
 async def let_spare_sign(host: NetworkHost, seconds: float) -> None:
-    """The host crashes, and its operator starts a spare by MOVE.md. It goes on signing after the host has booted."""
+    """The host crashes, and its operator starts a spare by MOVE.md. It keeps signing after the host has booted."""
     cluster, peer = host.cluster, host.seat.peer
     if SPARE_HOME.exists() or not host.is_validator or host.drawn["signer"] != "local" or not peer.chain or not host.nodes.list_running():
         return

@@ -1,4 +1,4 @@
-"""Draws a story with several hosts from a seed: a network, its upgrades, and what happens on its hosts meanwhile."""
+"""Draws a story with several hosts from a seed: a network, its upgrades, and what happens on its hosts."""
 import random
 from dataclasses import dataclass
 from typing import Any
@@ -6,6 +6,19 @@ from typing import Any
 from ..host.behaviours import BEHAVIOURS
 from ..pair_stories import complete_step, draw_beginning
 from ..pair_table import NOT_ON_KIRA, ONLY_IN_NETWORKS, TEMPLATES
+from ..pairs import (
+    AGREEMENT,
+    ARMED_HEIGHT,
+    BLOCKS,
+    BUILD,
+    CERTIFICATE,
+    LAUNCH,
+    NEAR,
+    OWN_WORK,
+    REOPENING,
+    STOP,
+    WAIT,
+)
 from ..story import KILL_COUNTDOWNS, Story, pick
 from .dimensions import (
     HOST_DIMENSIONS_IN_NETWORK,
@@ -16,14 +29,11 @@ from .dimensions import (
 from .layout import read_layout
 from .steps import NETWORK_STEPS
 
+FIRST_SEED = 10001
 WORKING = {"good": 5, "starts slowly": 1, "migrates": 1, "ignores SIGTERM": 1}
 FAILING = {"exits early": 3, "hangs": 1, "signs nothing": 1}
 SILENT = {"hangs": 3, "signs nothing": 1}  # they run until they are stopped, so the hosts leave the attempt at different times
-NEAR, WAIT, STOP, BUILD, AGREEMENT = ("a plan that is near", "the wait at the halt", "the stop at the halt", "the build of an attempt",
-                                      "the agreement on a genesis")
-LAUNCH, BLOCKS, CERTIFICATE, REOPENING = ("the launch of an attempt", "the first blocks of an attempt", "the wait for a certificate",
-                                          "the reopening of the mempool")
-OWN_WORK = ("a queued request", "a turn", "a trial", "a maintenance", "a restore")
+WORK_ON_KIRA = tuple(work for work in OWN_WORK if work != ARMED_HEIGHT)
 HAPPENINGS = tuple(name for name in TEMPLATES if name not in NOT_ON_KIRA)
 NETWORK_ACCIDENTS = tuple(name for name in HAPPENINGS if name in ONLY_IN_NETWORKS)
 REFUSED_LAYOUTS = ("mount", "db_dir", "state/signed.json")  # with which an agent is not ready, so that several would end the story at the halt
@@ -40,17 +50,21 @@ class Plot:
 
 
 NO_UPGRADE = Plot("", {}, ())
-# Consecutive seeds take one plot after the other. Each phase is in three of them.
-PLOTS = (Plot("fork", WORKING, (NEAR, STOP, AGREEMENT, REOPENING)),
+# Consecutive seeds take one plot after the other. Each phase occurs three times in them, and more often if a story can end before it.
+PLOTS = (Plot("fork", WORKING, (NEAR, STOP, AGREEMENT, BLOCKS, REOPENING, REOPENING)),
          Plot("fork", SILENT, (WAIT, BUILD, CERTIFICATE)),
-         Plot("switch", WORKING, (NEAR, LAUNCH, BLOCKS, REOPENING)),
+         Plot("switch", WORKING, (NEAR, LAUNCH, BLOCKS, REOPENING, REOPENING)),
          Plot("rolling", WORKING | {"good": 12, "exits early": 3}, ()),
-         Plot("switch", SILENT, (STOP, CERTIFICATE, BLOCKS)),
+         Plot("switch", SILENT, (STOP, CERTIFICATE, CERTIFICATE, BLOCKS)),
          Plot("fork that keeps the id", WORKING | FAILING, (WAIT, BUILD, AGREEMENT)),
          NO_UPGRADE,
          Plot("fork", FAILING | {"exits early": 8}, (BUILD, AGREEMENT, LAUNCH, BLOCKS)),
-         Plot("switch", WORKING, (WAIT, STOP, REOPENING)),
+         Plot("switch", WORKING, (WAIT, STOP, BLOCKS, REOPENING)),
          Plot("fork", SILENT, (NEAR, LAUNCH, CERTIFICATE)))
+
+
+def find_plot(seed: int) -> Plot:
+    return PLOTS[seed % len(PLOTS)]
 
 
 def complete_network_step(chance: random.Random, template: dict[str, Any]) -> dict[str, Any]:
@@ -86,24 +100,26 @@ def draw_upgrade(chance: random.Random, kind: str, behaviours: dict[str, int], w
                                           "after": "the beginning", "wait": wait})
 
 
-def deal_happening(seed: int, phase: str) -> str:
-    """Each phase goes through all happenings, and from a different one on, so that they meet in ever other stories."""
-    rounds, position = divmod(seed, len(PLOTS))
-    uses = [index for index, plot in enumerate(PLOTS) if phase in plot.phases]
-    deck = random.Random(f"{phase} {(rounds * len(uses) + uses.index(position)) // len(HAPPENINGS)}").sample(HAPPENINGS, len(HAPPENINGS))
-    return deck[(rounds * len(uses) + uses.index(position)) % len(HAPPENINGS)]
+def deal_happening(seed: int, place: int) -> str:
+    """Returns what happens in the phase at this place of the seed's plot. Each phase has a deck of all happenings, which is shuffled
+    again when it is used up, so that they meet in different stories each time."""
+    rounds, position = divmod(seed - FIRST_SEED, len(PLOTS))
+    phase = find_plot(seed).phases[place]
+    uses = [(offset, index) for offset in range(len(PLOTS)) for index, name in enumerate(find_plot(FIRST_SEED + offset).phases) if name == phase]
+    decks, card = divmod(rounds * len(uses) + uses.index((position, place)), len(HAPPENINGS))
+    return random.Random(f"{phase} {decks}").sample(HAPPENINGS, len(HAPPENINGS))[card]
 
 
 def draw_work_and_accident(chance: random.Random, number: int, host: int) -> list[dict[str, Any]]:
     """Returns steps for the `number`-th pair of a host's own work with an accident that only a network has."""
-    work, name = OWN_WORK[number % len(OWN_WORK)], NETWORK_ACCIDENTS[number // len(OWN_WORK) % len(NETWORK_ACCIDENTS)]
+    work, name = WORK_ON_KIRA[number % len(WORK_ON_KIRA)], NETWORK_ACCIDENTS[number // len(WORK_ON_KIRA) % len(NETWORK_ACCIDENTS)]
     return [draw_beginning(chance, work) | {"after": "the beginning", "wait": 0, "host": host},
             complete_network_step(chance, TEMPLATES[name]) | {"after": work, "wait": 0, "host": host}]
 
 
 def draw_work_at_upgrade(chance: random.Random, host: int) -> dict[str, Any]:
     """Returns a step whose work is likely to be in progress when the upgrade comes."""
-    work = chance.choice(OWN_WORK)
+    work = chance.choice(WORK_ON_KIRA)
     step = draw_beginning(chance, work) | {"host": host}
     if work == "a maintenance" and chance.random() < 0.5:  # in which the node still runs
         step = complete_network_step(chance, TEMPLATES["`pause --reason work`"]) | {"host": host}
@@ -113,7 +129,7 @@ def draw_work_at_upgrade(chance: random.Random, host: int) -> dict[str, Any]:
 
 
 def draw_network_story(seed: int) -> Story:
-    chance, plot = random.Random(f"{seed} network"), PLOTS[seed % len(PLOTS)]
+    chance, plot = random.Random(f"{seed} network"), find_plot(seed)
     steps: list[dict[str, Any]] = []
     if plot.kind:
         has_own_work = chance.random() < OWN_WORK_SHARE or not plot.phases
@@ -123,7 +139,8 @@ def draw_network_story(seed: int) -> Story:
         steps += draw_work_and_accident(chance, seed // len(PLOTS), chance.randrange(7))
     if plot.kind and chance.random() < SECOND_UPGRADE_SHARE:
         steps.append(draw_upgrade(chance, chance.choice(("switch", "fork")), WORKING | FAILING, 120))
-    steps += [complete_network_step(chance, TEMPLATES[deal_happening(seed, phase)]) | {"after": phase, "wait": 0} for phase in plot.phases]
+    steps += [complete_network_step(chance, TEMPLATES[deal_happening(seed, place)]) | {"after": phase, "wait": 0}
+              for place, phase in enumerate(plot.phases)]
     for name in chance.sample([*HAPPENINGS, *["install", "let a spare sign"] * 8], 0 if plot.phases else 2):
         steps.append(complete_network_step(chance, TEMPLATES[name]) | {"after": "the beginning", "wait": chance.choice((0, 60, 150, 300))})
     for step in steps:
