@@ -288,13 +288,14 @@ bool change_is_mute(const struct step *s)
 }
 
 /* Returns whether the node is not in sync and does not sign. Both are checked because a node
- * that is slow for a moment, or has not been queried yet, can still sign. */
+ * that is slow for a moment, or has not been queried yet, can still sign. After a lost journal only
+ * the node's own answer counts, since a forgotten unpause can have put it back into the set. */
 static bool is_neither_signing_nor_synced(const struct step *s)
 {
     const struct coord *c = s->c;
     bool signs = view_pulse(s->view, c->head) && coord_in_set(c, s->view) &&
                  view_signed(s->view, c->self, c->head) && !coord_has_halted(c);
-    return !signs && !turn_node_in_step(c, s->view);
+    return !signs && (c->node.known || !c->memory.lost) && !turn_node_in_step(c, s->view);
 }
 
 /* Returns whether the chain does not let the validator return yet, whatever its node does. Work

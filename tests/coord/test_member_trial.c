@@ -369,6 +369,22 @@ static void one_that_signs_is_not_replaced(void **state)
     }
 }
 
+/* The unpause that a lost journal has forgotten can be in the next block. */
+static void one_with_a_lost_journal_is_queried_first(void **state)
+{
+    (void)state;
+    struct member_world *w = world_begin_turn(&world, COORD_UNPAUSING);
+    w->manual = true;
+    world_start(w, JOURNAL_NONE);
+    world_show(w);
+    world_tell_self(w);
+    assert_int_equal(world_state(w), COORD_SYNCING);
+    world_command(w, COMMAND_REBOOT, WORLD_WORK_MS);
+    assert_int_equal(world_state(w), COORD_SYNCING);
+    assert_true(w->node.up);
+    world_close(w);
+}
+
 /* A cancel before the installation changes nothing, and one after it rolls back. */
 static void cancelled_in_the_middle(void **state)
 {
@@ -613,6 +629,7 @@ int main(void)
         TEST(what_has_signed_stays),
         TEST(a_newer_request_replaces_it),
         TEST(one_that_signs_is_not_replaced),
+        TEST(one_with_a_lost_journal_is_queried_first),
         TEST(cancelled_in_the_middle),
         TEST(every_command_leads_on),
         TEST(a_halted_chain_needs_no_turn),
