@@ -59,7 +59,8 @@ if [ "${1-}" = seeds ]; then
 fi
 for preset in $runs; do
     case "$preset" in
-    first | unit | long) jobs=$(($(nproc) + 2)) ;; # two units wait for a minute, and some networks are in real time
+    first | unit) jobs=$(($(nproc) + 2)) ;; # two units wait for a minute
+    long) jobs=$(($(nproc) + 4)) ;;         # some networks wait for ten minutes in real time
     *) jobs=$(($(nproc) + 1)) ;;            # networks mostly wait
     esac
     set -- --preset "$preset" -j"$jobs" --output-on-failure --no-tests=error --no-label-summary

@@ -29,28 +29,29 @@ stagger_pytest(test_control_cli devnet 600 test_control_cli.py ON_CLOCK)
 # --- hosts, operators' mistakes, agents that are stopped and started, nodes that refuse ---
 
 stagger_pytest(test_host_conditions devnet 900 test_host_conditions.py ON_CLOCK)
-stagger_pytest(test_host_chains long 1800 test_host_chains.py)
+stagger_pytest(test_host_chains long 1800 test_host_chains.py PROPERTIES COST 700)
 stagger_pytest(test_validator_move devnet 600 test_validator_move.py)
 stagger_pytest(test_pause_in_halt long 600 test_pause_in_halt.py ON_CLOCK)
 stagger_pytest(test_agent_errors long 1800 test_agent_errors.py EXCEPT Clock ON_CLOCK)
 stagger_pytest(test_agent_wrong_clock long 300 test_agent_errors.py ONLY Clock PROPERTIES RUN_SERIAL ON)
 stagger_pytest(test_agent_life long 1800 test_agent_life.py ON_CLOCK)
-stagger_script(test_fault_recovery long 3600 TOOLS systemd_standin)
+stagger_script(test_fault_recovery long 1800 TOOLS systemd_standin PROPERTIES COST 300)
+stagger_script(test_fault_recovery_all sweep 3600 TOOLS systemd_standin)
 
 # --- upgrades ---
 
 stagger_pytest(test_infra_plan devnet 300 test_infra_plan.py ON_CLOCK)
 stagger_pytest(test_upgrade_script devnet 300 test_upgrade_script.py EXCEPT Missed Halted Migrates)
 stagger_pytest(test_upgrade_missed devnet 300 test_upgrade_script.py ONLY Missed Halted)
-stagger_pytest(test_upgrade_agreed long 1800 test_upgrade_agreed.py)
+stagger_pytest(test_upgrade_agreed long 1800 test_upgrade_agreed.py PROPERTIES COST 360)
 stagger_pytest(test_proposals long 600 test_proposals.py ON_CLOCK)
 stagger_pytest(test_upgrade_migrates long 300 test_upgrade_script.py ONLY Migrates)
-stagger_pytest(test_upgrade_left_behind long 900 test_upgrade_left_behind.py)
+stagger_pytest(test_upgrade_left_behind long 900 test_upgrade_left_behind.py PROPERTIES COST 370)
 stagger_pytest(test_upgrade_supervised long 900 test_upgrade_supervised.py ON_CLOCK)
 stagger_pytest(test_second_signer run 600 test_second_signer.py ONLY Maintenance)
 stagger_pytest(test_second_signer_all long 1200 test_second_signer.py EXCEPT Maintenance)
 stagger_pytest(test_start_gate long 600 test_start_gate.py)
-stagger_pytest(test_upgrade_single_validator long 900 test_upgrade_single_validator.py)
+stagger_pytest(test_upgrade_single_validator long 900 test_upgrade_single_validator.py PROPERTIES COST 600)
 
 # --- nodes that are not validators ---
 

@@ -34,7 +34,7 @@ DOWN_S = 20       # a node that nobody can start, or that answers nothing
 EVERY = "every call"
 CALLS = ("status", "block", "commit", "validators", "block_results", "tx", "unconfirmed_txs", "abci_info", "broadcast_tx_sync",
          "abci_query", "abci_query auth", "abci_query bank", "abci_query staking", "abci_query slashing", "abci_query gov",
-         "abci_query upgrade", "abci_query validator", "dump_consensus_state", EVERY)
+         "abci_query upgrade", "abci_query validator", "dump_consensus_state", "net_info", EVERY)
 ERROR = b'{"jsonrpc":"2.0","id":@ID@,"error":{"code":-32603,"message":"Internal error","data":"node is not persisting abci responses"}}'
 
 

@@ -139,10 +139,11 @@ class Roles(Case):
         self.give_key(node, SENTRY)
 
     def fail_over(self, agent):
-        """Moves validator 0 to the sentry's node, which is in maintenance."""
+        """Moves validator 0 to the sentry's node, which is in maintenance. As in MOVE.md, the final signing state comes with the key."""
         self.expect(agent, 0, "", "pause", "--reason", "failover", "--wait")
         self.net.node("stop", 0)
         self.give_key(SENTRY, 0)
+        shutil.copy(self.net.home_of(0) / "data/priv_validator_state.json", self.net.home_of(SENTRY) / "data")
 
     def test_a_spare_becomes_the_validator_of_a_cosmos_chain(self):
         self.start_devnet("cosmos")

@@ -2,7 +2,7 @@
 
 stagger_pytest(test_devnet_cli devnet 400 test_devnet_cli.py PROPERTIES ${devnet_ports} COST 100)
 stagger_pytest(test_devnet_upgrade devnet 400 test_devnet_upgrade.py PROPERTIES ${devnet_ports})
-stagger_pytest(test_demo devnet 900 test_demo.py PROPERTIES ${devnet_ports} COST 220)
+stagger_pytest(test_demo devnet 900 test_demo.py PROPERTIES ${devnet_ports} COST 500)
 stagger_pytest(test_devnet_faults devnet 300 test_devnet_faults.py)
 stagger_pytest(test_devnet_halt devnet 300 test_devnet_halt.py)
 stagger_pytest(test_devnet_peers devnet 300 test_devnet_peers.py)
@@ -12,4 +12,4 @@ stagger_script(test_devnet_replies command 300)
 foreach(name IN ITEMS table shapes upgrade kill)
     stagger_script(devnet_${name} devnet 900)
 endforeach()
-stagger_script(devnet_verify devnet 900 TOOLS feed_tool)
+stagger_script(devnet_verify real 900 TOOLS feed_tool) # builds CometBFT's own verifier

@@ -126,8 +126,9 @@ def printable(value):
 
 
 def try_layout(value, depth):
+    """No message has a field 0, so a compressed public key, which begins with the byte 2 or 3, is never taken for one."""
     try:
-        return layout(value, depth)
+        return {} if 0 in fields(value) else layout(value, depth)
     except (AssertionError, IndexError):
         return {}
 

@@ -23,9 +23,9 @@ foreach(name IN ITEMS kills_all effects_all)
     stagger_script(fleet_${name} sweep 1800 ON_CLOCK)
 endforeach()
 
-# In real time a signature that comes late is a missed one, so nothing else of ours runs beside these. dockerd is not on the clock.
-set(serial PROPERTIES RUN_SERIAL ON)
-stagger_script(fleet_open long 1800 ${serial})
+stagger_script(fleet_open long 1800 PROPERTIES COST 580)
+
+# dockerd is not on the clock. In real time a signature that comes late is a missed one, so nothing else of ours runs beside these.
 foreach(name IN ITEMS fork_docker switch_docker switch_building rolling_building)
-    stagger_script(fleet_${name} real 1800 ${serial})
+    stagger_script(fleet_${name} real 1800 PROPERTIES RUN_SERIAL ON)
 endforeach()

@@ -3,7 +3,7 @@
 stagger_fast_executable(host_search "host_search.c;key_search.c" stagger_coord)
 add_dependencies(first host_search)
 stagger_command(test_host_search unit 120 host_search 3)
-stagger_command(test_host_search_all long 3600 host_search 5)
+stagger_command(test_host_search_all sweep 3600 host_search 5)
 
 stagger_fast_executable(group_search group_search.c stagger_coord)
 add_dependencies(first group_search)
@@ -12,7 +12,7 @@ stagger_command(test_group_search_all sweep 3600 group_search 5 1)
 
 if(STAGGER_LINTS) # once is enough, so in the builds with lints
     stagger_script(test_model model 300 PROPERTIES COST 20)
-    stagger_script(test_model_all long 900)
+    stagger_script(test_model_all sweep 900)
     stagger_fast_executable(search "${search_sources}" stagger_coord)
     add_dependencies(first search)
     stagger_command(test_search model 300 search --quick --drains 100)

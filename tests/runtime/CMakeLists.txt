@@ -9,7 +9,7 @@ stagger_pytest(test_runtime_docker real 900 test_runtime_docker.py TOOLS runtime
 set(tools TOOLS runtime_tool fault_injector)
 stagger_pytest(test_runtime_restore run 600 test_runtime_restore.py ${tools})
 stagger_pytest(test_runtime_output run 120 test_runtime_output.py EXCEPT Flood ${tools})
-stagger_pytest(test_runtime_output_flood long 120 test_runtime_output.py ONLY Flood ${tools})
+stagger_pytest(test_runtime_output_flood long 120 test_runtime_output.py ONLY Flood ${tools} PROPERTIES RUN_SERIAL ON)
 
 if(TARGET lean_runtime_tool) # see tests/node/lean_tool.cmake
     set(tools TOOLS fault_injector ENV "RUNTIME_TOOL=$<TARGET_FILE:lean_runtime_tool>")

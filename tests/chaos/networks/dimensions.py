@@ -2,11 +2,12 @@
 from ..network import CHAINS, NETWORK_CHAINS
 from ..story import FURTHER_DIMENSIONS, HOST_DIMENSIONS, Story
 
-# The values of each dimension with their weights. The first value is the plainest, to which a story is shrunk.
+# The values of each dimension with their weights. The first value is the plainest, to which a story is shrunk. A story costs more
+# with each host, so large networks are rare.
 NETWORK_DIMENSIONS: dict[str, dict[str, int]] = {
-    "chain": dict(zip(NETWORK_CHAINS, (24, 3, 1, 1), strict=True)),
-    "without_agent": {"0": 8, "1": 2, "2": 1},
-    "sentries": {"none": 12, "one for one validator": 2, "two for one validator": 1, "two for two validators": 2},
+    "chain": dict(zip(NETWORK_CHAINS, (40, 2, 1, 1), strict=True)),
+    "without_agent": {"0": 6, "1": 3, "2": 1},
+    "sentries": {"none": 24, "one for one validator": 2, "two for one validator": 1, "two for two validators": 2},
     "node_user": {"root": 5, "its own": 1},
     "margin": {"30s": 2, "10m": 1},  # limits.window_margin: no turn ends later than so long before an upgrade
     "confirmation": {"none": 4, "before the halt": 1, "after the halt": 0},  # with `stagger upgrade go`

@@ -60,7 +60,9 @@ PLOTS = (Plot("fork", WORKING, (NEAR, STOP, AGREEMENT, BLOCKS, REOPENING, REOPEN
          NO_UPGRADE,
          Plot("fork", FAILING | {"exits early": 8}, (BUILD, AGREEMENT, LAUNCH, BLOCKS)),
          Plot("switch", WORKING, (WAIT, STOP, BLOCKS, REOPENING)),
-         Plot("fork", SILENT, (NEAR, LAUNCH, CERTIFICATE)))
+         Plot("fork", SILENT, (NEAR, LAUNCH, CERTIFICATE)),
+         NO_UPGRADE,
+         NO_UPGRADE)
 
 
 def find_plot(seed: int) -> Plot:
@@ -110,8 +112,9 @@ def deal_happening(seed: int, place: int) -> str:
     return random.Random(f"{phase} {decks}").sample(HAPPENINGS, len(HAPPENINGS))[card]
 
 
-def draw_work_and_accident(chance: random.Random, number: int, host: int) -> list[dict[str, Any]]:
-    """Returns steps for the `number`-th pair of a host's own work with an accident that only a network has."""
+def draw_work_and_accident(chance: random.Random, seed: int, host: int) -> list[dict[str, Any]]:
+    """Returns steps for the next pair of a host's own work with an accident that only a network has."""
+    number = seed // len(PLOTS) * PLOTS.count(NO_UPGRADE) + PLOTS[:seed % len(PLOTS)].count(NO_UPGRADE)
     work, name = WORK_ON_KIRA[number % len(WORK_ON_KIRA)], NETWORK_ACCIDENTS[number // len(WORK_ON_KIRA) % len(NETWORK_ACCIDENTS)]
     return [draw_beginning(chance, work) | {"after": "the beginning", "wait": 0, "host": host},
             complete_network_step(chance, TEMPLATES[name]) | {"after": work, "wait": 0, "host": host}]
@@ -136,7 +139,7 @@ def draw_network_story(seed: int) -> Story:
         steps += [draw_work_at_upgrade(chance, chance.randrange(7))] if has_own_work else []
         steps.append(draw_upgrade(chance, plot.kind, plot.behaviours, chance.choice((30, 60)) * has_own_work))
     else:
-        steps += draw_work_and_accident(chance, seed // len(PLOTS), chance.randrange(7))
+        steps += draw_work_and_accident(chance, seed, chance.randrange(7))
     if plot.kind and chance.random() < SECOND_UPGRADE_SHARE:
         steps.append(draw_upgrade(chance, chance.choice(("switch", "fork")), WORKING | FAILING, 120))
     steps += [complete_network_step(chance, TEMPLATES[deal_happening(seed, place)]) | {"after": phase, "wait": 0}
