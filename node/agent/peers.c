@@ -316,10 +316,11 @@ static void say_mute(struct agent *agent)
 
 /* --- what they say --- */
 
+/* In a halt the agents gossip also while no blocks can be read, so there may be no feed. */
 static bool hash_at(void *context, struct height height, uint8_t hash[HASH_SIZE])
 {
     const struct agent *agent = context;
-    return feed_hash_at(agent->feed, height, hash);
+    return agent->feed && feed_hash_at(agent->feed, height, hash);
 }
 
 /* A head that our node has too is nothing new, unless the core believes that it has not. */
