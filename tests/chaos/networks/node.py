@@ -165,15 +165,21 @@ class NetworkNode(Node):
     async def listen(self) -> None:
         await super().listen()
         if self.is_serving:
+            self.save_last_signature()
             self.peer.chain = ""
             self.seat.links.update()
 
     def shut_down(self) -> None:
-        """It can have signed at this very instant."""
-        with contextlib.suppress(OSError):
-            if self.is_serving and is_alive(self.puppet.pid):
-                self.copy_file("priv_validator_state.json", self.disks.state_file)
+        if self.is_serving and is_alive(self.puppet.pid):
+            self.save_last_signature()
         super().shut_down()
+
+    def save_last_signature(self) -> None:
+        """It can have signed at the very instant of its end, and a real node saves its state before it sends a vote. A file that someone has
+        replaced since then stays."""
+        with contextlib.suppress(OSError):
+            if self.signer_states is not None or self.disks.state_file.read_text() == self.copied["priv_validator_state.json"]:
+                self.copy_file("priv_validator_state.json", self.disks.state_file)
 
     def copy_file(self, name: str, to: Path) -> None:
         if name == "priv_validator_state.json" and self.signer_states is not None:
