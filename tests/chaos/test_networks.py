@@ -8,6 +8,7 @@ from tests.chaos.history import (
     FIRST_CHAIN,
     Actor,
     Block,
+    Command,
     Event,
     History,
     Mark,
@@ -25,6 +26,7 @@ from tests.chaos.networks.history import (
     Upgrade,
     Vote,
 )
+from tests.chaos.networks.judge import HOST_CHECKS
 from tests.chaos.networks.play import STEP_KEYS
 from tests.chaos.networks.steps import NETWORK_STEPS
 from tests.chaos.pair_table import (
@@ -73,9 +75,7 @@ def forked():
 
 
 def list_kinds(history):
-    checks = (judge_hosts.check_signing_states, judge_hosts.check_whole_homes, judge_hosts.check_halt_data, judge_hosts.check_eras,
-              judge_hosts.check_verdicts, judge_hosts.check_stillness, judge_hosts.check_group, judge_hosts.check_votes)
-    found = [violation for host in history.hosts for check in checks for violation in check(history, host)]
+    found = [violation for host in history.hosts for _, check in HOST_CHECKS for violation in check(history, host)]
     return {violation.kind for violation in (*found, *judge_outcome.check_one_chain(history), *judge_outcome.check_network_returns(history))}
 
 
@@ -107,6 +107,25 @@ def test_two_votes_in_a_round_are_found_unless_the_operator_has_replaced_the_sta
     assert list_kinds(forked) == {"its key has signed two blocks in one round"}
     forked.hosts[0].history.events.append((200, Event.DATA_REPLACED_BY_HAND))
     assert list_kinds(forked) == set()
+
+
+def test_a_stale_signing_state_is_found_unless_the_operator_has_asked_for_it(forked):
+    host = forked.hosts[0]
+    add_start(host, 200, NEW, ON_NEW_CHAIN, NEW_GENESIS, signed=5)
+    host.starts[-1].last_state = (9, 0, 3)
+    add_start(host, 300, NEW, ON_NEW_CHAIN, NEW_GENESIS, signed=5)
+    assert list_kinds(forked) == {"put back a signing state that is not the last one"}
+    host.history.commands.append(Command(250, "stagger signing-state restore", "", False))
+    assert list_kinds(forked) == set()
+
+
+def test_an_unpause_in_an_attempt_has_to_lead_to_the_new_version(forked):
+    host, forked.ending_began_at = forked.hosts[0], END_S + 100
+    host.history.commands.append(Command(HALT_S + 50, "stagger unpause", "", False))
+    add_status(host, END_S, state="SYNCING")
+    assert not list(judge_hosts.check_unpauses_end(forked, host))
+    host.history.runs.pop()
+    assert [violation.kind for violation in judge_hosts.check_unpauses_end(forked, host)] == ["`unpause` after a halt waits for the old version to catch up"]
 
 
 def test_two_final_attempts_are_two_chains(forked):

@@ -37,6 +37,7 @@ class Cluster:
         self.proposals = 0
         self.awaits_reopening = any(step["after"] == REOPENING or "moment" in step for step in story.steps)  # which takes minutes
         self.planning = asyncio.Lock()  # the network has one plan at a time
+        self.all_sign = asyncio.Barrier(len(self.layout.list_hosts()))  # before any hands its node over, which can halt the chain
         for number in self.layout.list_hosts():
             root = create_root(number, (FOLDER,))
             with root.enter():

@@ -11,6 +11,7 @@ NETWORK_DIMENSIONS: dict[str, dict[str, int]] = {
     "node_user": {"root": 5, "its own": 1},
     "margin": {"30s": 2, "10m": 1},  # limits.window_margin: no turn ends later than so long before an upgrade
     "confirmation": {"none": 4, "before the halt": 1, "after the halt": 0},  # with `stagger upgrade go`
+    "reset": {"unsafe-reset-all": 3, "unsafe-reset-priv-validator": 1},  # the command of the step "reset the node"
 }
 HOST_DIMENSIONS_IN_NETWORK: dict[str, dict[str, int]] = {
     "driver": {"process": 3, "systemd": 1, "docker": 1, "command": 1},

@@ -105,6 +105,7 @@ class NetworkHost(Host):
         return options
 
     async def configure_agent(self) -> None:
+        await self.cluster.all_sign.wait()
         await super().configure_agent()
         if self.is_validator:
             self.gossip_seed.set_result((await self.processes.run([STAGGER, "gossip-key"])).split()[0])

@@ -2,7 +2,7 @@
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from ..history import History
+from ..history import History, Shift
 from ..judge import INVARIANTS
 from ..judge.facts import Violation, Violations
 from .history import HostRecord, NetworkHistory
@@ -10,8 +10,10 @@ from .judge_hosts import (
     check_eras,
     check_group,
     check_halt_data,
+    check_restored_states,
     check_signing_states,
     check_stillness,
+    check_unpauses_end,
     check_verdicts,
     check_votes,
     check_whole_homes,
@@ -23,9 +25,10 @@ from .judge_outcome import check_network_returns, check_one_chain
 BEFORE_HALT = ("state-rises", "whole", "same-era", "good-stays", "never-jailed")
 # These need simulated members of a group, an agreed height, or an operator who has means of his own.
 NOT_IN_NETWORKS = ("group-keeps", "halts-at-height", "recovers")
-HOST_CHECKS: dict[str, Callable[[NetworkHistory, HostRecord], Violations]] = {
-    "state-rises": check_signing_states, "whole": check_whole_homes, "nothing-lost": check_halt_data, "same-era": check_eras,
-    "runs-installed": check_verdicts, "ok-is-recent": check_stillness, "group-keeps": check_group, "one-signer": check_votes}
+HOST_CHECKS: tuple[tuple[str, Callable[[NetworkHistory, HostRecord], Violations]], ...] = (
+    ("state-rises", check_signing_states), ("state-rises", check_restored_states), ("one-signer", check_votes), ("whole", check_whole_homes),
+    ("nothing-lost", check_halt_data), ("same-era", check_eras), ("runs-installed", check_verdicts), ("requests-end", check_unpauses_end),
+    ("ok-is-recent", check_stillness), ("group-keeps", check_group))
 NETWORK_CHECKS: dict[str, Callable[[NetworkHistory], Violations]] = {"one-chain": check_one_chain, "network-returns": check_network_returns}
 
 
@@ -33,12 +36,20 @@ def cut_history(history: History, until: float) -> History:
     return replace(history, runs=[run for run in history.runs if run.at < until], blocks=history.find_blocks(0, until))
 
 
+def cut_shift(history: NetworkHistory, host: HostRecord, shift: Shift) -> Shift:
+    """A spare keeps the version that the host had, so it signs nothing after a halt for a different one."""
+    software = [run.version.software for run in host.history.runs if run.at <= shift.since][-1]
+    halts = [upgrade.halted_at for upgrade in history.upgrades if upgrade.software != software and shift.since < upgrade.final_at]
+    return replace(shift, until=max(shift.since, min([shift.until, *halts])))
+
+
 def judge_host(history: NetworkHistory, host: HostRecord) -> Iterator[tuple[str, Violation]]:
-    early = cut_history(host.history, find_first_break(history, host))
+    whole = replace(host.history, shifts=[cut_shift(history, host, shift) for shift in host.history.shifts])
+    early = cut_history(whole, find_first_break(history, host))
     for name, invariant in INVARIANTS.items():
         if invariant.check and name not in NOT_IN_NETWORKS:
-            yield from ((name, violation) for violation in invariant.check(early if name in BEFORE_HALT else host.history))
-    for name, check in HOST_CHECKS.items():
+            yield from ((name, violation) for violation in invariant.check(early if name in BEFORE_HALT else whole))
+    for name, check in HOST_CHECKS:
         yield from ((name, violation) for violation in check(history, host))
 
 

@@ -3,9 +3,11 @@ from itertools import pairwise
 
 from ..history import FOREVER, MISSING_STATE, Actor, Event, Mark, SigningState, is_whole
 from ..judge.facts import Violation, Violations
+from ..judge.starts import find_watched_state
 from .history import HALTING_KINDS, HostRecord, NetworkHistory, Start, Upgrade
 
 STILL_S = 7 * 60  # without a block: longer than any attempt may take for one
+FOLLOW_S = 120  # after an attempt has become final
 SEEN_S = 60  # within which a member's state is known to the others
 
 
@@ -32,7 +34,8 @@ def find_chain_id(history: NetworkHistory, start: Start) -> str:
 
 
 def check_signing_states(history: NetworkHistory, host: HostRecord) -> Violations:
-    """Under each chain id, the agent has seen the state at each start that it has made, and after each stop."""
+    """Under each chain id, the agent has seen the state at each start that it has made, after each stop, and while it has watched
+    the node run."""
     own, seen = list_own_starts(history, host), dict[str, tuple[SigningState, float]]()
     for start in (start for start in host.starts if start.has_local_key and host.is_validator):
         run, chain_id = start.run, find_chain_id(history, start)
@@ -44,8 +47,22 @@ def check_signing_states(history: NetworkHistory, host: HostRecord) -> Violation
         was_stopped = run.asked_to_stop_at < FOREVER and not host.history.count_events(run.at, run.ended_at, Event.NODE_STOPPED_BY_HAND,
                                                                                       Event.HOST_CRASHED, Event.AGENT_KILLED)
         known = start.last_state if was_stopped else run.signing_state if run.by == Actor.STAGGER else MISSING_STATE
+        known = max(known, find_watched_state(host.history, run.at, min(run.ended_at, history.ended_at)))
         if known >= highest:
             seen[chain_id] = known, run.at
+
+
+def check_restored_states(history: NetworkHistory, host: HostRecord) -> Violations:
+    """After a reset the agent can put its copy back only if that is the last state, or once the chain has left behind all that the key can
+    have signed. Otherwise it has to ask the operator."""
+    own = list_own_starts(history, host)
+    for before, start in pairwise(host.starts if host.is_validator else []):
+        run, chain_id = start.run, find_chain_id(history, start)
+        is_stale = start in own and start.has_local_key and chain_id == find_chain_id(history, before) and \
+            before.run.signing_state <= run.signing_state < before.last_state
+        is_left_behind = any(block.height > before.last_state[0] + 1 for block in host.history.find_blocks(before.run.at, run.at)[-1:])
+        if is_stale and not is_left_behind and not host.history.find_commands(before.run.at, run.at, "signing-state", "forget", "unpause", "backup restore"):
+            yield Violation(run.at, "put back a signing state that is not the last one", f"{chain_id}: {run.signing_state[0]}, after {before.last_state[0]}")
 
 
 def check_votes(history: NetworkHistory, host: HostRecord) -> Violations:
@@ -59,14 +76,14 @@ def check_votes(history: NetworkHistory, host: HostRecord) -> Violations:
 
 def check_whole_homes(history: NetworkHistory, host: HostRecord) -> Violations:
     """Data, genesis and settings fit each other and the version. What the operator has replaced since the node last ran on whole data is his
-    matter."""
-    whole_at = 0.0
+    matter, and so are the empty data of his reset as long as the first chain runs."""
+    whole_at, halted_at = 0.0, min((upgrade.halted_at for upgrade in history.upgrades), default=FOREVER)
     for before, start in pairwise(host.starts):
         run, mark, versions = start.run, find_mark(start), host.history.versions
         whole_at = before.run.at if is_whole(before.run.marks) and find_mark(before) else whole_at
         by_hand = host.history.count_events(whole_at, run.at, Event.DATA_REPLACED_BY_HAND) or \
             host.history.find_commands(whole_at, run.at, "backup abandon")
-        if start not in list_own_starts(history, host) or by_hand or not (is_whole(before.run.marks) or before.has_empty_data):
+        if run.by != Actor.STAGGER or run.at < halted_at or by_hand or not (is_whole(before.run.marks) or before.has_empty_data):
             continue
         if not start.has_empty_data and not is_whole(run.marks):
             yield Violation(run.at, "started the node on incomplete data after a halt", run.version.name)
@@ -122,6 +139,21 @@ def check_verdicts(history: NetworkHistory, host: HostRecord) -> Violations:
             yield Violation(history.ended_at, "PASS for an upgrade that has not become final", upgrade.software)
         elif not any(run.version.software == upgrade.software for run in host.history.runs):
             yield Violation(history.ended_at, "PASS for a version that has never run on the host", upgrade.software)
+
+
+def check_unpauses_end(history: NetworkHistory, host: HostRecord) -> Violations:
+    """An `unpause` during an attempt hands the node back in time to follow it. That is impossible without a good build, or after the operator
+    has replaced data or binary."""
+    at = history.ending_began_at
+    last = next((status for status in reversed(host.history.statuses) if status.at < at), None)
+    for upgrade in (upgrade for upgrade in history.upgrades if upgrade.has_passed and upgrade.final_at < at - FOLLOW_S):
+        version = host.history.versions.get(upgrade.software)
+        is_hindered = not version or not version.works or host.history.shifts or \
+            host.history.count_events(0, at, Event.DATA_REPLACED_BY_HAND, Event.BINARY_CHANGED_BY_HAND)
+        has_followed = any(run.version.software == upgrade.software and run.at < at for run in host.history.runs)
+        is_returning = last and last.answer.get("state") == "SYNCING" and host.history.find_commands(upgrade.halted_at, upgrade.final_at, "unpause")
+        if is_returning and not has_followed and not is_hindered:
+            yield Violation(at, "`unpause` after a halt waits for the old version to catch up", upgrade.software)
 
 
 def check_stillness(_: NetworkHistory, host: HostRecord) -> Violations:

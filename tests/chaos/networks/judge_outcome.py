@@ -44,9 +44,9 @@ def was_left_to_agent(history: NetworkHistory, host: HostRecord) -> bool:
 
 
 def can_be_counted(history: NetworkHistory, host: HostRecord, upgrade: Upgrade) -> bool:
-    """A host with a bad build cannot help a version that works on the others."""
-    version = host.history.versions.get(upgrade.software)
-    has_own_fault = not version or version.behaviour != upgrade.behaviour
+    """A host with a bad build cannot help a version that works on the others, and stays on the wrong one for all later upgrades."""
+    so_far = [one for one in history.upgrades if one.is_scheduled and one.planned_at <= upgrade.planned_at]
+    has_own_fault = any(not (version := host.history.versions.get(one.software)) or version.behaviour != one.behaviour for one in so_far)
     return was_called_ready(host, upgrade) and was_left_to_agent(history, host) and not has_own_fault
 
 
@@ -62,7 +62,7 @@ def describe_status(host: HostRecord, at: float) -> str:
 
 def check_network_returns(history: NetworkHistory) -> Violations:
     """A validator behind sentries counts only if one of them was left to its agent. A host that was off or cut off after the halt has to
-    follow only "until five minutes after the trial", which the story's accidents all are."""
+    follow only "until five minutes after the trial", which the story's accidents all are. A full disk needs a person on that host."""
     at = history.ending_began_at
     for upgrade in (upgrade for upgrade in history.upgrades if upgrade.halted_at < at):
         counted = [host for host in history.hosts if can_be_counted(history, host, upgrade)]
@@ -78,5 +78,6 @@ def check_network_returns(history: NetworkHistory) -> Violations:
         for host in counted if upgrade is history.upgrades[-1] else []:
             is_patched = any(not run.version.works and run.version.name != upgrade.software for run in host.history.runs)
             was_hit_late = host.history.count_events(at - 2 * MOVING_S, at, Event.HOST_BOOTED, Event.LINK_JOINED, Event.NODE_KILLED)
-            if not has_followed(history, host) and not is_patched and not was_hit_late and (has_sentry or not host.is_hidden):
+            is_excused = is_patched or was_hit_late or host.history.count_events(upgrade.planned_at, at, Event.DISK_FULL)
+            if not has_followed(history, host) and not is_excused and (has_sentry or not host.is_hidden):
                 yield Violation(at, f"a {'validator' if host.is_validator else 'sentry'} does not follow the network", describe_status(host, at))

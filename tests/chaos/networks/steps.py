@@ -139,14 +139,15 @@ async def crash_all_hosts(host: NetworkHost, seconds: float) -> None:
 
 
 async def reset_node(host: NetworkHost, stops_agent: bool) -> None:
-    """`unsafe-reset-all` empties the data, and the signing state with them."""
+    """Both commands empty the signing state, and `unsafe-reset-all` the data too."""
     async with host.hands:
         if stops_agent:
             await host.agent.stop()
         if await host.stop_node_by_hand() and host.is_up and (HOME / "data").is_dir():
             host.take_inventory()
-            host.recorder.note(Event.DATA_REPLACED_BY_HAND, "(unsafe-reset-all)")
-            host.disks.empty_data()
+            host.recorder.note(Event.DATA_REPLACED_BY_HAND, f"({host.drawn['reset']})")
+            if host.drawn["reset"] == "unsafe-reset-all":
+                host.disks.empty_data()
             host.disks.state_file.write_text(format_signing_state(0))
             host.user.give(host.disks.state_file)
             host.take_inventory()
