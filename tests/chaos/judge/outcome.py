@@ -9,7 +9,7 @@ SWITCH_S = 200  # after an upgrade's height or the last kill, by which the agent
 def has_missed_upgrade(history: History) -> bool:
     """Returns whether the node has signed up to the height of a prepared upgrade, and its version was not started before the operator came
     back. It does not apply if he has worked on the node since then, in a maintenance, if there could be no backup, or if the agent was
-    disturbed until shortly before."""
+    disturbed until shortly before. After a spare has signed, the node waits for the operator's word."""
     times = {event: at for at, event in history.events}
     if not {Event.UPGRADE_PREPARED, Event.UPGRADE_HEIGHT_REACHED, Event.ENDING_BEGAN} <= set(times):
         return False
@@ -18,7 +18,8 @@ def has_missed_upgrade(history: History) -> bool:
         any(status.at >= reached and status.answer.get("errand") == "maintenance" for status in history.statuses) or \
         history.count_events(ending - SWITCH_S, ending, Event.UPGRADE_HEIGHT_REACHED, Event.AGENT_KILLED, Event.AGENT_KEPT_DOWN, Event.HOST_BOOTED)
     was_signing = all(block.signed for block in history.find_blocks(0, reached)[-2:])
-    return was_signing and not hindered and not any(run.version.software == UPGRADE_NAME and run.at < ending for run in history.runs)
+    return was_signing and not hindered and not history.shifts and \
+        not any(run.version.software == UPGRADE_NAME and run.at < ending for run in history.runs)
 
 
 def check_recovers(history: History) -> Violations:
