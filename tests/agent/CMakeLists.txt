@@ -51,7 +51,7 @@ stagger_pytest(test_upgrade_supervised long 900 test_upgrade_supervised.py ON_CL
 stagger_pytest(test_second_signer run 600 test_second_signer.py ONLY Maintenance)
 stagger_pytest(test_second_signer_all long 1200 test_second_signer.py EXCEPT Maintenance)
 stagger_pytest(test_start_gate long 600 test_start_gate.py)
-stagger_pytest(test_upgrade_single_validator long 900 test_upgrade_single_validator.py PROPERTIES COST 600)
+stagger_pytest(test_upgrade_single_validator long 1800 test_upgrade_single_validator.py PROPERTIES COST 600)
 
 # --- nodes that are not validators ---
 

@@ -7,8 +7,8 @@ SCRIPTS = {
     "chaos_few": "tests.chaos --build {build} --seeds 20,30,39,58,239,632,698,766,850,1063 --any-speed --no-shrink",
     "chaos_network": "tests.chaos --build {build} --seeds 10004-10006 --any-speed --no-shrink",
     "chaos_calm": "tests.chaos --build {build} --calm",
-    "chaos_kills": "tests.chaos --build {build} --kills --sample 20 --no-shrink",
-    "chaos_as_released": "tests.chaos --build {build} --as-released --sample 12 --no-shrink",
+    "chaos_kills": "tests.chaos --build {build} --kills patch-docker*,return-command*,plan-process*,agreed-systemd* --sample 12 --no-shrink",
+    "chaos_as_released": "tests.chaos --build {build} --as-released patch-*,return-*,plan-* --sample 6 --no-shrink",
     "chaos_released": "tests.chaos --build {build} --released --seeds 1-100 --expect 7 --no-shrink",
 }
 

@@ -21,6 +21,7 @@ from tests.support.wire import Account, upgrade
 
 SAVED = SOURCE / "tests/data"
 NO_BLOCK = "0" * 12
+SILENT_S = 3.5  # DEVNET_SILENT_MS in sim/devnet/wire.h
 Json = dict[str, Any]
 
 
@@ -158,6 +159,7 @@ class Networks(unittest.TestCase):
                 net.node("kill", number)
             onlooker.until(lambda status: set(list_missing(status) or ()) == {"validator-1", "validator-2"}, "two are missing")
             net.node("kill", 3)
+            time.sleep(SILENT_S)  # until then the devnet counts on it, and would begin a new round when node 1 is back
             net.node("start", 1)
             onlooker.until(lambda status: set(list_missing(status) or ()) == {"validator-2", "validator-3"}, "the precommits count")
             self.assertEqual(net.call(0, "consensus_state")["round_state"]["height/round/step"][-2:], "/6")

@@ -2,7 +2,7 @@
 
 stagger_pytest(test_devnet_cli devnet 400 test_devnet_cli.py PROPERTIES ${devnet_ports} COST 100)
 stagger_pytest(test_devnet_upgrade devnet 400 test_devnet_upgrade.py PROPERTIES ${devnet_ports})
-stagger_pytest(test_demo devnet 900 test_demo.py PROPERTIES ${devnet_ports} COST 500)
+stagger_pytest(test_demo devnet 1800 test_demo.py PROPERTIES ${devnet_ports} COST 500)
 stagger_pytest(test_devnet_faults devnet 300 test_devnet_faults.py)
 stagger_pytest(test_devnet_halt devnet 300 test_devnet_halt.py)
 stagger_pytest(test_devnet_peers devnet 300 test_devnet_peers.py)

@@ -8,7 +8,7 @@ if(STAGGER_SANITIZE) # whoever links the core has to as well
     set_property(TEST package_install APPEND PROPERTY ENVIRONMENT "CFLAGS=-fsanitize=address,undefined")
 endif()
 foreach(name IN ITEMS hardened update_in_turn)
-    stagger_pytest(package_${name} long 1800 test_${name}.py)
+    stagger_pytest(package_${name} long 1800 test_${name}.py PROPERTIES COST 750)
 endforeach()
 
 # These build earlier releases, systems, images or the whole package twice.

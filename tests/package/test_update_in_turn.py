@@ -52,11 +52,13 @@ class Agent(unittest.TestCase):
     def install(self, settings, key):
         self.root.run("dpkg", "-i", self.deb)
         self.root.run("sh", "-ec", f'printf "%s" "$1" > {CONFIG}; install -m 0600 "$2" /etc/stagger/key', "sh", settings, key)
+        self.root.run("chown", "root:", "/var/lib/stagger")  # the agent works as this folder's owner, and the devnet is root's
 
     def start_agent(self):
         """Starts the agent as the unit's ExecStart would, and waits until it runs."""
         self.agent = self.root.start("stagger", "run", "--config", CONFIG)
-        poll(lambda: self.status().get("stage") == "running", "the agent runs", 300, 0.2)
+        poll(lambda: self.agent.poll() is not None or self.status().get("stage") == "running", "the agent runs", 300, 0.2)
+        self.assertIsNone(self.agent.poll(), "the agent has exited")
 
     def end_agent(self, number):
         """Sends the agent this signal and waits for its exit. The pid is the agent's own, as nsenter execs its command."""

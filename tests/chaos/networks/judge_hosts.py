@@ -7,7 +7,7 @@ from ..judge.starts import find_watched_state
 from .history import HALTING_KINDS, HostRecord, NetworkHistory, Start, Upgrade
 
 STILL_S = 7 * 60  # without a block: longer than any attempt may take for one
-FOLLOW_S = 120  # after an attempt has become final
+FINAL_S = 120  # for a host to follow an attempt that has become final
 SEEN_S = 60  # within which a member's state is known to the others
 
 
@@ -146,7 +146,7 @@ def check_unpauses_end(history: NetworkHistory, host: HostRecord) -> Violations:
     has replaced data or binary."""
     at = history.ending_began_at
     last = next((status for status in reversed(host.history.statuses) if status.at < at), None)
-    for upgrade in (upgrade for upgrade in history.upgrades if upgrade.has_passed and upgrade.final_at < at - FOLLOW_S):
+    for upgrade in (upgrade for upgrade in history.upgrades if upgrade.has_passed and upgrade.final_at < at - FINAL_S):
         version = host.history.versions.get(upgrade.software)
         is_hindered = not version or not version.works or host.history.shifts or \
             host.history.count_events(0, at, Event.DATA_REPLACED_BY_HAND, Event.BINARY_CHANGED_BY_HAND)
