@@ -18,6 +18,7 @@ add_library(stagger_coord STATIC
     member.c
     open.c
     reopen.c
+    request.c
     roll.c
     rules.c
     say.c

@@ -412,6 +412,7 @@ add_library(stagger_node STATIC
     state/permit.c
     state/queries.c
     state/reason.c
+    state/requests.c
     state/role.c
     state/self.c
     status/account.c

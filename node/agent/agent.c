@@ -53,20 +53,12 @@ static void on_changed(struct agent *agent)
     agent->config.notify(agent->config.owner, status);
 }
 
-static bool is_reboot_queued(const struct coord_memory *m)
+/* Requests a turn, as an operator would by `stagger reboot --to`. */
+static bool order_reboot(struct agent *agent, enum request_owner owner, const char *target,
+                         struct fault *fault)
 {
-    return m->later_ms > 0 || (m->errand == ERRAND_REBOOT && m->state != COORD_OFFLINE);
-}
-
-/* As an operator would by `stagger reboot --to`, or by `stagger cancel` as long as the turn has not begun. */
-static bool order_reboot(struct agent *agent, const char *target, struct fault *fault)
-{
-    struct agent_request request = {.question = target ? ASK_REBOOT : ASK_CANCEL,
-                                    .expected_ms = EXPECTED_UNSAID,
-                                    .needs_turn = true};
-    if (!target && !is_reboot_queued(&agent->core.memory))
-        return true;
-    target = target ? target : "";
+    struct agent_request request = {
+        .question = ASK_REBOOT, .expected_ms = EXPECTED_UNSAID, .owner = owner};
     if (!*target) /* a restart alone is short, and must not be refused as too long */
         request.expected_ms =
             permit_limit_duration_ms(agent, settings_ms(agent->settings, SETTING_AGENT_EXPECTED));
@@ -76,7 +68,26 @@ static bool order_reboot(struct agent *agent, const char *target, struct fault *
     json_t *answer = agent_order(agent, NULL, &request);
     (void)fault_set(fault, "%s", in_text(answer, "text"));
     json_decref(answer);
-    return answer == NULL || request.question == ASK_CANCEL;
+    return answer == NULL;
+}
+
+/* Withdraws a request, as an operator would by `stagger cancel`. A turn that has begun goes on. */
+static void withdraw_reboot(struct agent *agent, enum request_owner owner)
+{
+    const struct agent_request cancel = {
+        .question = ASK_CANCEL, .expected_ms = EXPECTED_UNSAID, .owner = owner};
+    if (agent->core.memory.errand == ERRAND_REBOOT &&
+        coord_between_turns(agent->core.memory.state) && requests_withdraw(&agent->requests, owner))
+        json_decref(agent_order(agent, NULL, &cancel));
+}
+
+/* Ends the requests that were carried out, once no trial or upgrade can undo them. */
+static void settle_requests(struct agent *agent)
+{
+    if (agent->turn.started && agent_is_idle(agent) && !agent_is_in_upgrade(agent) &&
+        !agent->core.memory.trial && agent->guard.trial.record.stage == TRIAL_NONE)
+        requests_settle(&agent->requests);
+    agent_save_requests(agent);
 }
 
 /* The others may have said before us what we wait for. */
@@ -107,7 +118,7 @@ static void restart_for_signing(struct agent *agent)
     const struct coord_memory *m = &agent->core.memory;
     if (agent->guard.signing.needs_restart && agent->turn.started && m->errand == ERRAND_NONE &&
         m->step == STEP_NONE)
-        (void)order_reboot(agent, "", &ignored);
+        (void)order_reboot(agent, REQUEST_OF_SIGNING_STATE, "", &ignored);
 }
 
 static void on_beat(void *owner)
@@ -131,6 +142,7 @@ static void on_beat(void *owner)
     agent_offer_permit_to_follower(agent);
     upgrade_poll(agent);
     restart_resume(agent);
+    settle_requests(agent);
     agent_rollcall_poll(agent);
     alarm_poll(agent);
     status_track_node_downtime(agent);
@@ -261,6 +273,7 @@ static bool open_all(struct agent *agent, struct fault *fault)
         !agent_rollcall_start(agent, fault) || !agent_control_start(agent, fault) ||
         !agent_web_start(agent, fault))
         return false;
+    agent_load_requests(agent);
     agent_notifications_start(agent);
     agent_host_start(agent);
     return guard_open(agent, agent_stop_second_signer, fault) && upgrade_create(agent, fault) &&
@@ -279,6 +292,7 @@ struct agent *agent_create(const struct agent_config *config, struct fault *faul
                                                 .accepts = agent_accepts,
                                                 .node = agent_runtime_upgrade,
                                                 .turn = order_reboot,
+                                                .withdraw = withdraw_reboot,
                                                 .talk = agent_peers_start,
                                                 .announce = announce,
                                                 .rest = agent_suspend_for_upgrade};

@@ -56,7 +56,8 @@ struct agent_request {
     enum agent_question question;
     bool watch, wait, force, until_boot;
     bool restore, end_maintenance, no_budget, now;
-    bool needs_turn;     /* the agent has made it for itself */
+    enum request_owner owner;
+    uint64_t id;         /* of a reboot that was accepted (coord/request.h); 0: none */
     int64_t epoch;       /* 0: the present one */
     int64_t expected_ms; /* EXPECTED_UNSAID: the settings' */
     char reason[200];    /* of a pause */
@@ -89,12 +90,10 @@ struct agent_waiter {
     struct control_client *client; /* NULL: nobody */
     bool watch;                    /* the whole status at every change */
     enum agent_goal goal;
-    bool commanded;                  /* behind a command of its own, */
-    enum coord_command own;          /* this one */
-    bool awaits_restart;             /* that was carried out without a turn (restart.h) */
-    bool installed;                  /* a reinitialisation has succeeded since */
-    char target[RUNTIME_TARGET_MAX]; /* the version that its `reboot` installs; "": none */
-    bool is_replaced;                /* by a later `reboot`, before that was installed */
+    bool commanded;         /* behind a command of its own, */
+    enum coord_command own; /* this one */
+    bool awaits_restart;    /* that was carried out without a turn (restart.h) */
+    struct request request; /* of its `reboot`, as last seen; id 0: none */
     struct agent_shown shown;
 };
 

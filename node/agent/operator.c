@@ -154,7 +154,8 @@ static void answer(struct agent *agent, struct control_client *client,
                                             .goal = request->goal,
                                             .commanded = true,
                                             .awaits_restart = restarts,
-                                            .own = agent_request_command(request)});
+                                            .own = agent_request_command(request),
+                                            .request = {.id = request->id}});
 }
 
 /* --- a reboot to something new: what, is looked at first --- */
@@ -241,6 +242,18 @@ static void say_refusal(struct agent *agent, json_t *answer)
     json_decref(answer);
 }
 
+/* Adds a reboot that was not refused to the requests, and returns its id. It needs no turn if the
+ * core has none for it, because a rollback or an upgrade does the work. */
+static uint64_t accept_reboot(struct agent *agent, const struct agent_request *request)
+{
+    const char *aimed = runtime_target(agent->runtime);
+    bool needs_turn = agent->core.memory.errand == ERRAND_REBOOT &&
+                      (!*request->target || strcmp(request->target, aimed) == 0);
+    enum request_kind kind = *request->target ? REQUEST_INSTALL : REQUEST_RESTART;
+    return agent_accept_request(agent, request->owner, request->restore ? REQUEST_RETURN : kind,
+                                needs_turn ? aimed : request->target, needs_turn);
+}
+
 static void on_checked(void *owner, bool ok, const char *text)
 {
     struct agent *agent = owner;
@@ -253,6 +266,8 @@ static void on_checked(void *owner, bool ok, const char *text)
         return; /* nobody waits for it any more */
     json_t *object =
         ok ? aim_reboot(agent, &desk->reboot) : json_refusal(COMMAND_REFUSED, "target", "%s", text);
+    if (in_bool(object, "ok"))
+        desk->reboot.id = accept_reboot(agent, &desk->reboot);
     if (!own && in_bool(object, "ok"))
         group_note_reboot(agent);
     if (own)

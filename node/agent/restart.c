@@ -31,7 +31,7 @@ static bool is_core_unable(const struct agent *agent)
 bool restart_takes_request(const struct agent *agent, const struct agent_request *request)
 {
     if (request->question != ASK_REBOOT || *request->target || request->restore ||
-        request->end_maintenance || request->needs_turn)
+        request->end_maintenance || request->owner != REQUEST_OF_OPERATOR)
         return false;
     if (request->now || agent->node.restart.stage != RESTART_NONE)
         return true;

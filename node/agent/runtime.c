@@ -390,6 +390,7 @@ bool agent_runtime_upgrade(struct agent *agent, const struct node_step *step, st
         !(step->backup == RUNTIME_BACKUP_SAME ? runtime_aim_instead
                                               : runtime_aim)(agent->runtime, step->version, fault))
         return false;
+    requests_follow_upgrade(&agent->requests, step->kind, step->version);
     agent->node.facts.is_switch = step->plan != NULL;
     snprintf(agent->node.facts.plan, sizeof agent->node.facts.plan, "%s",
              step->plan ? step->plan : "");

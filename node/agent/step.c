@@ -122,6 +122,16 @@ void agent_show_head(struct agent *agent)
     agent_event(agent, &(struct coord_event){.kind = EVENT_BLOCK, .block = head});
 }
 
+/* Saves what a step of the core has done to the requests. That comes before the journal, because
+ * after a kill a turn can be repeated, but its outcome could not be found again. */
+static void follow_requests(struct agent *agent, const struct coord_event *event,
+                            const struct coord_memory *before)
+{
+    requests_follow_turn(&agent->requests, event, before, &agent->core.memory,
+                         agent->runtime ? runtime_target(agent->runtime) : "");
+    agent_save_requests(agent);
+}
+
 void agent_step(struct agent *agent, struct coord_event *event)
 {
     struct coord_effects effects;
@@ -134,7 +144,9 @@ void agent_step(struct agent *agent, struct coord_event *event)
     event->now = agent_clock(agent);
     event->view = agent_view(agent);
     agent_mark_crash_point(agent);
+    const struct coord_memory before = agent->core.memory;
     coord_step(&agent->core, event, &effects);
+    follow_requests(agent, event, &before);
     if (!agent->follow.blind) /* a replay has the blocks */
         journal_append_event(agent->journal, &agent->core, event, &effects);
     bool durable = persist(agent, &effects);

@@ -22,13 +22,6 @@ static json_t *failed(const char *code, const char *text)
     return json_refusal(COMMAND_FAILED, code, "%s", text);
 }
 
-static bool is_idle(const struct agent *agent)
-{
-    const struct coord_memory *m = &agent->core.memory;
-    return (m->state == COORD_IDLE || m->state == COORD_DONE) && m->errand == ERRAND_NONE &&
-           m->later_ms == 0 && m->step == STEP_NONE && agent->node.restart.stage == RESTART_NONE;
-}
-
 /* Out of the set, and nothing that the agent could do about it. */
 static json_t *barred(const struct agent *agent)
 {
@@ -87,26 +80,36 @@ static json_t *answer_restart_outside_set(const struct agent *agent)
     return reached("done", text);
 }
 
-static json_t *judge_done(const struct agent *agent, const struct agent_waiter *waiter)
+/* Returns the answer for work that has not succeeded, or NULL. Whoever has no request of his own
+ * hears how the latest turn has ended. */
+static json_t *find_failure(const struct agent *agent, const struct request *request)
 {
-    bool rebooted = waiter->commanded && waiter->own == COMMAND_REBOOT;
-    bool upgraded = agent->node.holder != HELD_BY_TURN || agent->follow.halted;
-    if (!is_idle(agent) || (rebooted && (upgraded || is_doubtful(agent))))
-        return NULL;
-    if ((agent->core.memory.failed || waiter->installed) && agent->guard.trial.record.is_unrestored)
+    bool has_failed = request->id ? request->stage == REQUEST_FAILED : agent->core.memory.failed;
+    if ((has_failed || request->id) && agent->guard.trial.record.is_unrestored)
         return failed(
             "gave-up",
             "the restore command has failed, and the node was started anyway: check which version runs; `stagger explain` shows why");
-    if (agent->core.memory.failed)
+    if (has_failed)
         return failed(
             "gave-up",
             "the work failed, and the node is back in its previous state; `stagger explain` shows why");
-    if (rebooted && !waiter->installed)
-        return failed("called-off", "the restart was cancelled");
-    if (waiter->is_replaced)
+    if (!request->id || request_has_succeeded(request))
+        return NULL;
+    if (request->stage == REQUEST_REPLACED)
         return failed(
             "called-off",
             "this version was not installed: its request was replaced; `stagger explain` shows by what");
+    return failed("called-off", "the restart was cancelled");
+}
+
+static json_t *judge_done(const struct agent *agent, const struct agent_waiter *waiter)
+{
+    bool rebooted = waiter->commanded && waiter->own == COMMAND_REBOOT;
+    if (!agent_is_idle(agent) || (rebooted && (agent_is_in_upgrade(agent) || is_doubtful(agent))))
+        return NULL;
+    json_t *failure = find_failure(agent, &waiter->request);
+    if (failure)
+        return failure;
     if (rebooted && agent_is_follower(agent))
         return reached("done", "restarted, and in sync again");
     bool is_outside = agent_is_ready(agent) && !agent_in_set(agent);
@@ -135,7 +138,7 @@ static json_t *judge(const struct agent *agent, const struct agent_waiter *waite
     case GOAL_DONE:
         return judge_done(agent, waiter);
     case GOAL_IDLE:
-        return is_idle(agent) && agent->core.memory.flight.kind == TX_OTHER
+        return agent_is_idle(agent) && agent->core.memory.flight.kind == TX_OTHER
                    ? reached("idle", "nothing is in progress")
                    : NULL;
     default:
@@ -190,13 +193,9 @@ static json_t *news_of(const struct agent *agent, const struct agent_waiter *wai
 /* Its answer, when there is one, or news that has come. */
 static void look(struct agent *agent, struct agent_waiter *waiter, const struct agent_shown *now)
 {
-    const struct coord_memory *m = &agent->core.memory;
-    if (*waiter->target && !waiter->installed && m->errand == ERRAND_REBOOT && agent->runtime)
-        waiter->is_replaced = strcmp(waiter->target, runtime_target(agent->runtime)) != 0;
-    /* the reinitialisation is through when the node is being started and the errand is no more */
-    waiter->installed |= m->state == COORD_OFFLINE && m->step == STEP_START &&
-                         m->errand == ERRAND_NONE && !m->failed;
-    waiter->installed |= agent->node.holder == HELD_BY_UPGRADE && agent->node.step == STEP_START;
+    const struct request *request = requests_find(&agent->requests, waiter->request.id);
+    if (request)
+        waiter->request = *request;
     json_t *answer = judge(agent, waiter);
     json_t *object = answer ? answer : is_news(waiter, now) ? news_of(agent, waiter) : NULL;
     if (!object)
@@ -240,8 +239,6 @@ void agent_wait(struct agent *agent, struct agent_waiter waiter)
     assert(place < agent->desk->waiters + CONTROL_CLIENTS_MAX);
     const struct agent_shown now = shown_now(agent);
     *place = waiter;
-    if (waiter.commanded && waiter.own == COMMAND_REBOOT && agent->runtime)
-        snprintf(place->target, sizeof place->target, "%s", runtime_target(agent->runtime));
     place->shown.said_count = now.said_count; /* and no line: so the first look is news */
     look(agent, place, &now);
 }

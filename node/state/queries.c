@@ -87,6 +87,18 @@ bool agent_turn_cannot_start(const struct agent *agent)
            m->attempts > 0;
 }
 
+bool agent_is_idle(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    return (m->state == COORD_IDLE || m->state == COORD_DONE) && m->errand == ERRAND_NONE &&
+           m->later_ms == 0 && m->step == STEP_NONE && agent->node.restart.stage == RESTART_NONE;
+}
+
+bool agent_is_in_upgrade(const struct agent *agent)
+{
+    return agent->node.holder != HELD_BY_TURN || agent->follow.halted;
+}
+
 bool agent_node_is_free(const struct agent *agent)
 {
     return agent->runtime && agent->node.step == STEP_NONE && agent->node.waits == STEP_NONE &&

@@ -4,6 +4,7 @@
  *     role      whether the node should validate        agent/role.c
  *     follow    blocks into the view and the journal    agent/blocks.c, agent/blind.c
  *     turn      the core, and its transactions          agent/step.c, agent/send.c
+ *     requests  who has asked for a restart, and its end state/requests.c
  *     node      the node, and who controls it           agent/runtime.c
  *     guard     what keeps the validator safe           guard/guard.h
  *     witnesses what others report of the chain         guard/witness.h
@@ -23,6 +24,7 @@
 #define STAGGER_NODE_STATE_STATE_H
 
 #include "coord/change.h"
+#include "coord/request.h"
 #include "node/base/identity.h"
 #include "node/base/wake.h"
 #include "node/chain/chain.h"
@@ -278,8 +280,11 @@ struct agent_callbacks {
 
     /* Starts a step of an upgrade on the node. upgrade_on_step_ended() reports its result. */
     bool (*node)(struct agent *agent, const struct node_step *step, struct fault *fault);
-    /* Requests a turn that installs this version. NULL withdraws the request. */
-    bool (*turn)(struct agent *agent, const char *version, struct fault *fault);
+    /* Requests a turn that installs this version, or with "" only restarts the node. */
+    bool (*turn)(struct agent *agent, enum request_owner owner, const char *version,
+                 struct fault *fault);
+    /* Withdraws the owner's request, and cancels its turn unless another one waits for it too. */
+    void (*withdraw)(struct agent *agent, enum request_owner owner);
     bool (*talk)(struct agent *agent,
                  struct fault *fault);     /* starts gossip, even if no chain answers */
     void (*announce)(struct agent *agent); /* the gossip record has changed */
@@ -307,6 +312,7 @@ struct agent {
     struct charter charter;
     struct coord core;
     struct agent_turn turn;
+    struct requests requests;
     struct agent_send send;
     struct alerts *alerts; /* notify/alerts.h; NULL: none are watched */
 
@@ -416,6 +422,10 @@ bool agent_node_is_wanted(const struct agent *agent);
 bool agent_is_in_maintenance(const struct agent *agent);
 /* Returns whether a turn has failed to start the node, and will try again. */
 bool agent_turn_cannot_start(const struct agent *agent);
+/* Returns whether nothing is requested or in progress: no turn, maintenance or restart. */
+bool agent_is_idle(const struct agent *agent);
+/* Returns whether an upgrade has the node, or the chain has halted for one. */
+bool agent_is_in_upgrade(const struct agent *agent);
 /* Returns whether an upgrade can work on the node now: it should be running, and no step or
  * maintenance is in progress or waits. */
 bool agent_node_is_free(const struct agent *agent);
@@ -454,6 +464,16 @@ bool agent_may_idle(const struct agent *agent);
 /* Returns the longest time without a block that is normal on such a chain, or 0 on any other. Without
  * blocks, that follows from the kind of chain and the node's config.toml. */
 int64_t agent_get_idle_gap_ms(const struct agent *agent);
+
+/* --- requests.c --- */
+
+/* Reads requests.json. What is missing or damaged there is left out. */
+void agent_load_requests(struct agent *agent);
+/* Writes requests.json if the requests have changed. After a failure the next call tries again. */
+void agent_save_requests(struct agent *agent);
+/* Adds a request that the core or an upgrade has taken, saves it, and returns its id. */
+uint64_t agent_accept_request(struct agent *agent, enum request_owner owner, enum request_kind kind,
+                              const char *version, bool needs_turn);
 
 /* --- self.c --- */
 

@@ -181,15 +181,6 @@ static uint64_t find_restart_height(const struct agent *agent)
     return record->plan.height;
 }
 
-/* Withdraws the turn that the agent has requested, if it has not begun and is still a plain restart. */
-static void withdraw_turn(struct agent *agent)
-{
-    struct fault ignored;
-    if (agent->core.memory.errand == ERRAND_REBOOT &&
-        coord_between_turns(agent->core.memory.state) && !*runtime_target(agent->runtime))
-        (void)!agent->callbacks.turn(agent, NULL, &ignored);
-}
-
 /* Returns how long to wait before a turn is requested again, which is less as the height comes near. */
 static int64_t choose_turn_pause_ms(const struct agent *agent)
 {
@@ -211,8 +202,7 @@ static void keep_turn(struct agent *agent, bool ours)
     if (!agent->runtime || !agent_is_ready(agent))
         return;
     if (!is_needed) {
-        if (next.has_asked)
-            withdraw_turn(agent);
+        agent->callbacks.withdraw(agent, REQUEST_OF_AGREED_HEIGHT);
         next.has_asked = false;
         agreed->refusal.text[0] = '\0';
     } else if (m->errand != ERRAND_NONE || m->later_ms > 0) {
@@ -223,7 +213,7 @@ static void keep_turn(struct agent *agent, bool ours)
                zclock_mono() >= agreed->turn_ms) {
         struct fault refusal = {""};
         agreed->turn_ms = zclock_mono() + REFUSED_AGAIN_MS;
-        next.has_asked = agent->callbacks.turn(agent, "", &refusal);
+        next.has_asked = agent->callbacks.turn(agent, REQUEST_OF_AGREED_HEIGHT, "", &refusal);
         if (!next.has_asked) /* otherwise the last one stands until the turn is in the queue */
             agreed->refusal = refusal;
     }

@@ -85,6 +85,13 @@ void next_binary_read_plan(struct agent *agent, const struct query_plan *plan);
 /* Finds, downloads and tests the binary of upgrade `name` ("" for none). `info` is the text of a
  * plan with a height, or NULL. Does nothing while a turn has the node down. */
 void next_binary_prepare(struct agent *agent, const char *name, const char *info);
+/* Returns whether the node's image is built from sources, and so has the name that an upgrade
+ * gives it. */
+bool next_binary_is_image_built_here(const struct agent *agent);
+/* Returns the version or image that the turn installs; "" only restarts the node. */
+const char *next_binary_get_target(const struct agent *agent);
+/* Returns the latest request for the rolling upgrade's version, whoever has made it, or NULL. */
+const struct request *next_binary_find_request(const struct agent *agent);
 
 /* --- node_height.c --- */
 
@@ -323,8 +330,6 @@ bool rolling_needs_binary(const struct agent *agent);
 bool rolling_is_ready(const struct agent *agent, const char **needs);
 /* Returns whether the operator or upgrade.mode allows the turn to be requested. */
 bool rolling_is_allowed(const struct agent *agent);
-/* Returns the version or image that the turn installs; "" only restarts the node. */
-const char *rolling_get_target(const struct agent *agent);
 /* Saves the operator's confirmation of the rolling upgrade durably. */
 MUST_CHECK bool rolling_confirm(struct agent *agent, struct fault *fault);
 /* Withdraws the operator's confirmation of the rolling upgrade, unless its turn is already
@@ -344,7 +349,6 @@ void confirmed_check_plan(struct agent *agent);
 
 struct upgrade_services {
     int64_t again_ms;
-    bool ordered; /* the requested turn is for these services */
 };
 
 /* Tells the runtime which other services, such as INTERX, the scheduled plan installs on this host.

@@ -140,3 +140,30 @@ void next_binary_prepare(struct agent *agent, const char *name, const char *info
     ready_set_time_left(program->ready, estimate_time_left_ms(agent));
     ready_poll_binary(program->ready, name, &source, is_confirmed(agent, name, info));
 }
+
+/* --- what a turn installs for a rolling upgrade --- */
+
+bool next_binary_is_image_built_here(const struct agent *agent)
+{
+    return runtime_traits(agent->runtime)->takes_image &&
+           (*agent->node.missed || agent->upgrade->program.source.form == RESOURCE_SOURCES);
+}
+
+const char *next_binary_get_target(const struct agent *agent)
+{
+    /* The operator's own commands get the plan's name. A node that does not change is only
+     * restarted. */
+    const struct next_binary *program = &agent->upgrade->program;
+    if (program->unneeded)
+        return "";
+    if (next_binary_is_image_built_here(agent))
+        return program->image;
+    return runtime_traits(agent->runtime)->takes_image ? program->source.url
+                                                       : agent->upgrade->rolling.name;
+}
+
+const struct request *next_binary_find_request(const struct agent *agent)
+{
+    const char *target = agent->runtime ? next_binary_get_target(agent) : "";
+    return *target ? requests_find_latest(&agent->requests, target) : NULL;
+}

@@ -128,31 +128,10 @@ static void follow_rolling_plan(struct agent *agent)
 
 /* --- what is to be installed --- */
 
-/* Returns whether the node's image is built from sources, and so has the name that an upgrade
- * gives it. */
-static bool is_image_built_here(const struct agent *agent)
-{
-    return runtime_traits(agent->runtime)->takes_image &&
-           (*agent->node.missed || agent->upgrade->program.source.form == RESOURCE_SOURCES);
-}
-
 bool rolling_needs_binary(const struct agent *agent)
 {
     return rolling_is_pending(agent) && agent->runtime && !agent->upgrade->program.unneeded &&
-           (runtime_traits(agent->runtime)->keeps_tree || is_image_built_here(agent));
-}
-
-const char *rolling_get_target(const struct agent *agent)
-{
-    /* The operator's own commands get the plan's name. A node that does not change is only
-     * restarted. */
-    const struct next_binary *program = &agent->upgrade->program;
-    if (program->unneeded)
-        return "";
-    if (is_image_built_here(agent))
-        return program->image;
-    return runtime_traits(agent->runtime)->takes_image ? program->source.url
-                                                       : agent->upgrade->rolling.name;
+           (runtime_traits(agent->runtime)->keeps_tree || next_binary_is_image_built_here(agent));
 }
 
 bool rolling_is_ready(const struct agent *agent, const char **needs)
@@ -183,17 +162,18 @@ bool rolling_is_ready(const struct agent *agent, const char **needs)
 /* --- the turn --- */
 
 /* Returns whether the turn that was requested for the rolling upgrade is no longer pending,
- * although it has neither installed the version nor failed. It is false for a driver that uses
- * images or reports no version. */
+ * although it has neither installed the version nor failed. The version that is installed shows
+ * that if the driver knows it by the plan's name, and otherwise the request's outcome does. */
 static bool was_turn_cancelled(const struct agent *agent)
 {
-    const struct coord_memory *m = &agent->core.memory;
-    const char *version = agent->runtime ? runtime_version(agent->runtime) : "";
-    bool rests = m->state == COORD_IDLE || m->state == COORD_DONE;
-    return agent->turn.started && agent->upgrade->rolling.stage == ROLLING_ASKED && rests &&
-           m->errand == ERRAND_NONE && m->later_ms == 0 && !m->failed && *version &&
-           !runtime_traits(agent->runtime)->takes_image && !agent->upgrade->program.unneeded &&
-           strcmp(version, agent->upgrade->rolling.name) != 0;
+    if (!agent->turn.started || !agent->runtime || agent->upgrade->rolling.stage != ROLLING_ASKED ||
+        !agent_is_idle(agent) || agent->upgrade->program.unneeded)
+        return false;
+    const char *version = runtime_version(agent->runtime);
+    if (*version && !runtime_traits(agent->runtime)->takes_image)
+        return !agent->core.memory.failed && strcmp(version, agent->upgrade->rolling.name) != 0;
+    const struct request *request = next_binary_find_request(agent);
+    return request && (request->stage == REQUEST_CANCELLED || request->stage == REQUEST_REPLACED);
 }
 
 bool rolling_is_pending(const struct agent *agent)
@@ -217,7 +197,7 @@ static void request_upgrade_turn(struct agent *agent)
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     struct fault fault;
     rolling->again_ms = zclock_mono() + AGAIN_MS;
-    if (!agent->callbacks.turn(agent, rolling_get_target(agent), &fault))
+    if (!agent->callbacks.turn(agent, REQUEST_OF_PLAN, next_binary_get_target(agent), &fault))
         agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s: no turn is requested, trying again: %.250s",
                   rolling->name, fault.text);
 }
@@ -227,7 +207,7 @@ static bool is_upgrade_turn_requested(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     return (m->errand == ERRAND_REBOOT || m->later_ms > 0) &&
-           strcmp(runtime_target(agent->runtime), rolling_get_target(agent)) == 0;
+           strcmp(runtime_target(agent->runtime), next_binary_get_target(agent)) == 0;
 }
 
 /* Returns whether the core runs, blocks can be read, and there is a runtime for the node. */

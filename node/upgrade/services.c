@@ -17,12 +17,10 @@ static bool is_too_late_for_turn(const struct agent *agent, const struct query_p
                          settings_ms(agent->settings, SETTING_LIMITS_WINDOW_MARGIN);
 }
 
-/* Requests a turn that installs `version`. "" keeps the node's version, and NULL cancels the
- * request. */
-static void request_turn(struct agent *agent, const char *version)
+static void request_turn(struct agent *agent)
 {
     struct fault fault;
-    if (!agent->callbacks.turn(agent, version, &fault))
+    if (!agent->callbacks.turn(agent, REQUEST_OF_SERVICES, "", &fault))
         agent_say(agent, LEVEL_UNUSUAL,
                   "no turn is requested for the other parts of the plan: %.250s", fault.text);
 }
@@ -34,11 +32,8 @@ static void schedule_services_turn(struct agent *agent, const struct query_plan 
     struct services *services = agent->node.services;
     const struct coord_memory *m = &agent->core.memory;
     bool wanted = m->errand == ERRAND_REBOOT && !*runtime_target(agent->runtime);
-    if (beside->ordered && wanted && is_too_late_for_turn(agent, plan) &&
-        m->state < COORD_PAUSING) {
-        beside->ordered = false;
-        request_turn(agent, NULL);
-    }
+    if (is_too_late_for_turn(agent, plan))
+        agent->callbacks.withdraw(agent, REQUEST_OF_SERVICES);
     if (!services_need_turn(services) || is_too_late_for_turn(agent, plan))
         return;
     if (wanted) {
@@ -46,8 +41,7 @@ static void schedule_services_turn(struct agent *agent, const struct query_plan 
     } else if (m->errand == ERRAND_NONE && !*services_find_obstacle(services) &&
                zclock_mono() >= beside->again_ms) {
         beside->again_ms = zclock_mono() + AGAIN_MS;
-        beside->ordered = true;
-        request_turn(agent, "");
+        request_turn(agent);
     }
 }
 
@@ -86,7 +80,7 @@ void upgrade_services_poll(struct agent *agent)
                                        &found);
         found.name = plan->name;
         if (turns)
-            found.target = rolling_get_target(agent);
+            found.target = next_binary_get_target(agent);
         else
             found.target = agent->upgrade->halt.asks ? NULL : "";
         if (turns && !*found.target && !agent->upgrade->program.unneeded)

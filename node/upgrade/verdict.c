@@ -107,12 +107,17 @@ static bool runs_current_plan(const struct agent *agent)
            (*now && strcmp(now, find_plan_version(agent, current)) == 0);
 }
 
-/* Returns whether the node is known not to run the current plan. A driver that cannot report a
- * version is trusted. */
+/* Returns whether the node is known not to run the current plan. Where the driver does not know a
+ * version by the plan's name, the request for it shows that. Without one the operator is trusted. */
 static bool lacks_current_version(const struct agent *agent)
 {
-    return *get_running_version(agent) && !runtime_traits(agent->runtime)->takes_image &&
-           !runs_current_plan(agent);
+    if (runs_current_plan(agent))
+        return false;
+    if (*get_running_version(agent) && !runtime_traits(agent->runtime)->takes_image)
+        return true;
+    const struct request *request = next_binary_find_request(agent);
+    return strcmp(agent->upgrade->rolling.name, chain_facts(agent->chain)->current.name) == 0 &&
+           request && !request_has_succeeded(request);
 }
 
 void upgrade_explain_pause(const struct agent *agent, struct coord_self *own)

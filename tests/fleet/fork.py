@@ -235,9 +235,21 @@ def play_in_state_upgrade(fleet: ForkFleet, kills: int) -> None:
     print(f"fork-1 goes on behind {last} with {GOOD}", flush=True)
 
 
+def cancel_and_confirm_again(host: Host, patience_s: float) -> None:
+    """The operator cancels the upgrade's turn on a host that is held. Then the upgrade asks for his word, and gets it."""
+    poll(lambda: "its turn is requested" in str(host.talk({"command": "status"})["upgrade"]), "the turn is requested", patience_s, 0.5)
+    assert host.talk({"command": "cancel"})["ok"]
+    poll(lambda: host.talk({"command": "status"})["upgrade"].get("asks"), "the upgrade asks for the operator's word")
+    for request in ({"command": "upgrade", "do": "go"}, {"command": "unhold"}):
+        answer = host.talk(request)
+        assert answer["ok"], answer
+
+
 def play_rolling_upgrade(fleet: ForkFleet) -> None:
     """A plan without a halt: the agents install it in turns, before its time."""
+    assert fleet.hosts[0].talk({"command": "hold"})["ok"]
     when = fleet.propose(GOOD, 1, "fork-1", "--instate", "--skip-handler", *fleet.release(), ahead_s=900)
+    cancel_and_confirm_again(fleet.hosts[0], fleet.patience_s)
     for host in fleet.hosts:
         poll(lambda host=host: host.version() == GOOD, f"node {host.number} runs {GOOD}", fleet.patience_s, 0.5)
     fleet.each(Host.wait_done)

@@ -29,6 +29,7 @@ SCRIPTS = {
     "fleet_rehearse": "tests.fleet.fork --rehearse",
     "fleet_rolling": "tests.fleet.fork --rolling",
     "fleet_rolling_building": "tests.fleet.fork --rolling --driver building",
+    "fleet_rolling_command": "tests.fleet.fork --rolling --driver command",
     "fleet_sentries_halts": "tests.fleet.sentries halts",
     "fleet_sentries_return": "tests.fleet.sentries return",
     "fleet_sentries_rolling": "tests.fleet.sentries rolling",

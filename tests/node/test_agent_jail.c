@@ -271,7 +271,7 @@ static void an_outranked_validator_is_not_in_the_set_after_a_restart(void **stat
     probe_say(&probe, "{\"command\":\"wait\",\"for\":\"done\"}\n");
     desk_expect_waiting(&probe);
     struct agent_waiter *waiter = &desk_agent->desk->waiters[0];
-    waiter->commanded = waiter->installed = true;
+    waiter->commanded = true;
     waiter->own = COMMAND_REBOOT;
     desk_changed();
     expect_answer_text(&probe, true, "restarted; this validator is not in the set, but it is not");

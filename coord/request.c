@@ -1,0 +1,203 @@
+/* Keeps the owner and the outcome of each request (request.h). */
+#include "coord/request.h"
+
+#include <string.h>
+
+static bool has_ended(const struct request *request)
+{
+    return request->stage >= REQUEST_DONE;
+}
+
+static bool waits_for_turn(const struct request *request)
+{
+    return request->stage == REQUEST_WAITING && request->needs_turn;
+}
+
+static bool has_waiting_turn(const struct requests *requests)
+{
+    for (uint32_t i = 0; i < requests->count; i++)
+        if (waits_for_turn(&requests->list[i]))
+            return true;
+    return false;
+}
+
+static void set_stage(struct requests *requests, struct request *request, enum request_stage stage)
+{
+    request->stage = stage;
+    requests->has_changed = true;
+}
+
+/* Moves the requests that wait for a turn, or those that need none, to `stage`. */
+static void move_waiting(struct requests *requests, bool needs_turn, enum request_stage stage)
+{
+    for (uint32_t i = 0; i < requests->count; i++) {
+        struct request *request = &requests->list[i];
+        if (request->stage == REQUEST_WAITING && request->needs_turn == needs_turn)
+            set_stage(requests, request, stage);
+    }
+}
+
+/* Replaces the requests of a turn that are at `stage`, and are for a version other than this one. */
+static void replace_other_versions(struct requests *requests, enum request_stage stage,
+                                   const char *version)
+{
+    for (uint32_t i = 0; i < requests->count; i++) {
+        struct request *request = &requests->list[i];
+        if (request->stage == stage && request->needs_turn && request->kind != REQUEST_RESTART &&
+            strcmp(request->version, version) != 0)
+            set_stage(requests, request, REQUEST_REPLACED);
+    }
+}
+
+/* --- what owners do --- */
+
+static void make_room(struct requests *requests)
+{
+    uint32_t oldest = 0;
+    if (requests->count < REQUESTS_MAX)
+        return;
+    while (oldest < REQUESTS_MAX && !has_ended(&requests->list[oldest]))
+        oldest++;
+    if (oldest == REQUESTS_MAX)
+        oldest = 0;
+    requests->count--;
+    memmove(&requests->list[oldest], &requests->list[oldest + 1],
+            (requests->count - oldest) * sizeof *requests->list);
+}
+
+uint64_t requests_accept(struct requests *requests, const struct request *wanted)
+{
+    uint64_t latest_id = 0;
+    if (wanted->needs_turn)
+        replace_other_versions(requests, REQUEST_WAITING, wanted->version);
+    for (uint32_t i = 0; i < requests->count; i++) {
+        const struct request *known = &requests->list[i];
+        if (known->stage == REQUEST_WAITING && known->owner == wanted->owner &&
+            known->kind == wanted->kind && known->needs_turn == wanted->needs_turn &&
+            strcmp(known->version, wanted->version) == 0)
+            return known->id;
+        latest_id = known->id;
+    }
+    make_room(requests);
+    struct request *added = &requests->list[requests->count++];
+    *added = *wanted;
+    added->id = latest_id + 1;
+    set_stage(requests, added, REQUEST_WAITING);
+    return added->id;
+}
+
+bool requests_withdraw(struct requests *requests, enum request_owner owner)
+{
+    bool has_withdrawn = false;
+    for (uint32_t i = 0; i < requests->count; i++) {
+        struct request *request = &requests->list[i];
+        if (waits_for_turn(request) && request->owner == owner) {
+            set_stage(requests, request, REQUEST_CANCELLED);
+            has_withdrawn = true;
+        }
+    }
+    return has_withdrawn && !has_waiting_turn(requests);
+}
+
+/* --- what happens to the node --- */
+
+/* Carries out the requests of the turn. If one of them changes the version, it replaces the version
+ * on trial. */
+static void carry_out_turn(struct requests *requests)
+{
+    for (uint32_t i = 0; i < requests->count; i++) {
+        const struct request *request = &requests->list[i];
+        if (waits_for_turn(request) && request->kind != REQUEST_RESTART)
+            replace_other_versions(requests, REQUEST_CARRIED_OUT, request->version);
+    }
+    move_waiting(requests, true, REQUEST_CARRIED_OUT);
+}
+
+/* Ends the requests whose work a rollback undoes. */
+static void end_rolled_back(struct requests *requests, enum request_stage outcome)
+{
+    for (uint32_t i = 0; i < requests->count; i++) {
+        struct request *request = &requests->list[i];
+        if (request->stage == REQUEST_CARRIED_OUT &&
+            (request->kind != REQUEST_RESTART || outcome == REQUEST_FAILED))
+            set_stage(requests, request, outcome);
+    }
+}
+
+/* Adds the request that the journal has and the list lacks, as after a kill between their two
+ * writes, or from an earlier release. It counts as the operator's, so no other part withdraws it. */
+static void adopt_turn(struct requests *requests, const char *target)
+{
+    struct request found = {.owner = REQUEST_OF_OPERATOR,
+                            .kind = *target ? REQUEST_INSTALL : REQUEST_RESTART,
+                            .needs_turn = true};
+    size_t length = strlen(target);
+    memcpy(found.version, target,
+           length < sizeof found.version ? length : sizeof found.version - 1);
+    (void)requests_accept(requests, &found);
+}
+
+static bool has_step_succeeded(const struct coord_event *event, const struct coord_memory *before,
+                               enum coord_step_kind step)
+{
+    return event->kind == EVENT_RUNTIME && event->runtime.ok && event->runtime.step == step &&
+           before->step == step;
+}
+
+void requests_follow_turn(struct requests *requests, const struct coord_event *event,
+                          const struct coord_memory *before, const struct coord_memory *after,
+                          const char *target)
+{
+    /* At a start, a request that the journal lacks was never confirmed, or is lost with it. */
+    bool is_start = event->kind == EVENT_START;
+    enum request_stage outcome =
+        is_start || event->kind == EVENT_OPERATOR ? REQUEST_CANCELLED : REQUEST_FAILED;
+    if (has_step_succeeded(event, before, STEP_REINIT))
+        carry_out_turn(requests);
+    if (has_step_succeeded(event, before, STEP_RESTORE))
+        move_waiting(requests, false, REQUEST_CARRIED_OUT);
+    if (!is_start && after->step == STEP_RESTORE && before->step != STEP_RESTORE)
+        end_rolled_back(requests, outcome);
+    if (after->errand != ERRAND_REBOOT && after->later_ms == 0) {
+        move_waiting(requests, true, outcome);
+        return;
+    }
+    replace_other_versions(requests, REQUEST_WAITING, target);
+    if (is_start && !has_waiting_turn(requests))
+        adopt_turn(requests, target);
+}
+
+void requests_follow_upgrade(struct requests *requests, enum coord_step_kind step,
+                             const char *version)
+{
+    if (step == STEP_REINIT)
+        replace_other_versions(requests, REQUEST_CARRIED_OUT, version);
+    else if (step == STEP_START)
+        move_waiting(requests, false, REQUEST_CARRIED_OUT);
+}
+
+void requests_settle(struct requests *requests)
+{
+    move_waiting(requests, false, REQUEST_CANCELLED);
+    for (uint32_t i = 0; i < requests->count; i++)
+        if (requests->list[i].stage == REQUEST_CARRIED_OUT)
+            set_stage(requests, &requests->list[i], REQUEST_DONE);
+}
+
+/* --- what others read --- */
+
+const struct request *requests_find(const struct requests *requests, uint64_t id)
+{
+    for (uint32_t i = 0; i < requests->count; i++)
+        if (requests->list[i].id == id)
+            return &requests->list[i];
+    return NULL;
+}
+
+const struct request *requests_find_latest(const struct requests *requests, const char *version)
+{
+    for (uint32_t i = requests->count; i > 0; i--)
+        if (strcmp(requests->list[i - 1].version, version) == 0)
+            return &requests->list[i - 1];
+    return NULL;
+}

@@ -1,0 +1,97 @@
+/* Requests to restart the node, each with its owner and its outcome. Whoever waits for one, or
+ * withdraws one, reads it here, because the turn's memory has only the latest of them.
+ *
+ *     WAITING --> CARRIED_OUT --> DONE
+ *        +------------+---------> FAILED, CANCELLED, REPLACED
+ *
+ *   R1 requests that wait for a turn share it. A version that the turn will no longer install is replaced.
+ *   R2 a request is done when it was carried out, and the trial after it is over.
+ *   R3 a version that is rolled back, or replaced in its trial, is not done. A restart stays one, unless the node fails.
+ *   R4 an owner withdraws only its own request. The turn is cancelled once no one waits for it.
+ *   R5 an outcome never changes.
+ */
+#ifndef STAGGER_COORD_REQUEST_H
+#define STAGGER_COORD_REQUEST_H
+
+#include "coord/coord.h"
+
+#define REQUEST_VERSION_MAX 200 /* with its terminator */
+#define REQUESTS_MAX 16
+
+enum request_owner {
+    REQUEST_OF_OPERATOR,
+    REQUEST_OF_PLAN,          /* a rolling upgrade, or one whose halt the node has missed */
+    REQUEST_OF_SERVICES,      /* the other parts of a plan that halts */
+    REQUEST_OF_AGREED_HEIGHT, /* the node has to load halt-height */
+    REQUEST_OF_SIGNING_STATE, /* the node has to load its signing state */
+    REQUEST_OWNER_COUNT,
+};
+
+enum request_kind {
+    REQUEST_RESTART,
+    REQUEST_INSTALL,
+    REQUEST_RETURN, /* to the previous version, which has no name with some drivers */
+    REQUEST_KIND_COUNT,
+};
+
+enum request_stage {
+    REQUEST_WAITING,
+    REQUEST_CARRIED_OUT,
+    REQUEST_DONE,
+    REQUEST_FAILED,
+    REQUEST_CANCELLED,
+    REQUEST_REPLACED,
+    REQUEST_STAGE_COUNT,
+};
+
+struct request {
+    uint64_t id; /* from 1, in the order of acceptance */
+    enum request_owner owner;
+    enum request_kind kind;
+    char version[REQUEST_VERSION_MAX]; /* "": it names none */
+    bool needs_turn; /* otherwise a rollback or an upgrade that is in progress carries it out */
+    enum request_stage stage;
+};
+
+/* The latest requests, the oldest first. All zero is an empty list. */
+struct requests {
+    uint32_t count;
+    struct request list[REQUESTS_MAX];
+    bool has_changed; /* since the caller has stored the list and cleared this */
+};
+
+/* Adds a request that waits, and returns its id. An equal one that still waits is not added again.
+ * A full list loses its oldest request, if possible one that has ended. */
+uint64_t requests_accept(struct requests *requests, const struct request *wanted);
+
+/* Cancels the owner's requests that wait for a turn. Returns whether that turn has lost its last
+ * request by this, so that the caller has to cancel it. */
+bool requests_withdraw(struct requests *requests, enum request_owner owner);
+
+/* Takes note of one step of the core, which has changed its memory from `before` to `after`.
+ * `target` is the version that its turn is to install. */
+void requests_follow_turn(struct requests *requests, const struct coord_event *event,
+                          const struct coord_memory *before, const struct coord_memory *after,
+                          const char *target);
+
+/* Takes note that an upgrade begins a step on the node, for `version`. */
+void requests_follow_upgrade(struct requests *requests, enum coord_step_kind step,
+                             const char *version);
+
+/* Takes note that no turn, trial or upgrade is in progress, so that nothing can happen to a request
+ * any more unless it waits for a turn. */
+void requests_settle(struct requests *requests);
+
+/* Returns the request with this id, or NULL if the list has lost it. */
+const struct request *requests_find(const struct requests *requests, uint64_t id);
+
+/* Returns the latest request that names this version, or NULL. */
+const struct request *requests_find_latest(const struct requests *requests, const char *version);
+
+/* Returns whether the request was carried out, and nothing has undone that so far. */
+static inline bool request_has_succeeded(const struct request *request)
+{
+    return request->stage == REQUEST_CARRIED_OUT || request->stage == REQUEST_DONE;
+}
+
+#endif
