@@ -4,6 +4,7 @@ The devnet node is a child of that process, and has its home in the devnet. Its 
 before the clock moves on.
 """
 import asyncio
+import contextlib
 import dataclasses
 import errno
 import json
@@ -243,7 +244,14 @@ class Node:
         except FileNotFoundError:
             return
         if text != self.copied.get(name):
-            replace_file(to, text, self.disks.user)
+            try:
+                replace_file(to, text, self.disks.user)
+            except OSError:  # the disk is full; the devnet's node has sent its vote, which a real one does only after this write
+                if to == self.disks.state_file:
+                    with contextlib.suppress(OSError), to.open("r+") as file:
+                        file.write(text)
+                        file.truncate()
+                raise
             self.copied[name] = text
 
     def copy_output(self, line: str) -> None:

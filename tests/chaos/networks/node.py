@@ -186,13 +186,7 @@ class NetworkNode(Node):
             self.signer_states[self.find_chain_id()] = (self.private_home / USUAL_STATE_FILE).read_text()
             return
         before = self.copied.get(name)
-        try:
-            super().copy_file(name, to)
-        except OSError:  # the disk is full; the devnet's node has sent its vote, which a real one does only after this write
-            with contextlib.suppress(OSError), to.open("r+") as file:
-                file.write((self.private_home / "data" / name).read_text())
-                file.truncate()
-            raise
+        super().copy_file(name, to)
         if name == "priv_validator_state.json" and self.copied[name] is not before:
             state = json.loads(self.copied[name])
             self.start.last_state = int(state["height"]), state["round"], state["step"]
