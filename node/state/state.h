@@ -4,7 +4,7 @@
  *     role      whether the node should validate        agent/role.c
  *     follow    blocks into the view and the journal    agent/blocks.c, agent/blind.c
  *     turn      the core, and its transactions          agent/step.c, agent/send.c
- *     requests  who has asked for a restart, and its end state/requests.c
+ *     requests  who wants a restart, and its outcome    state/requests.c
  *     node      the node, and who controls it           agent/runtime.c
  *     guard     what keeps the validator safe           guard/guard.h
  *     witnesses what others report of the chain         guard/witness.h

@@ -68,11 +68,13 @@ static json_t *build_rolling_json(const struct agent *agent)
 
 /* Returns a phrase that says whether the rolling upgrade's turn is pending, has failed or is
  * done. */
-static const char *describe_turn(const struct coord_memory *m)
+static const char *describe_turn(const struct agent *agent)
 {
+    const struct coord_memory *m = &agent->core.memory;
+    const struct request *request = next_binary_find_request(agent);
     if (m->errand == ERRAND_REBOOT || m->state == COORD_OFFLINE)
         return "its turn is requested, or in progress";
-    if (m->failed)
+    if (request ? request->stage == REQUEST_FAILED : m->failed)
         return "its turn failed: `stagger explain` shows why, and `stagger reboot --to` requests the next one";
     return "it was installed here in its turn";
 }
@@ -82,7 +84,6 @@ static const char *describe_turn(const struct coord_memory *m)
 static json_t *build_settled_json(const struct agent *agent)
 {
     const struct query_plan *plan = plan_find_scheduled(agent, METHOD_ROLLING);
-    const struct coord_memory *m = &agent->core.memory;
     char text[UPGRADE_TEXT_MAX], when[TURNS_TIME_MAX];
     if (!plan || upgrade_mode(agent) == UPGRADE_OFF)
         return NULL;
@@ -93,7 +94,8 @@ static json_t *build_settled_json(const struct agent *agent)
                  "the rest; or set upgrade.resources, so that the agent does it",
                  plan->name, agent->upgrade->program.services, when);
     else if (strcmp(agent->upgrade->rolling.name, plan->name) == 0)
-        snprintf(text, sizeof text, "upgrade %.60s of %s: %s", plan->name, when, describe_turn(m));
+        snprintf(text, sizeof text, "upgrade %.60s of %s: %s", plan->name, when,
+                 describe_turn(agent));
     else
         return NULL;
     return report_merge_json(

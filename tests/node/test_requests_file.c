@@ -1,0 +1,99 @@
+/* The requests outlast the agent in requests.json, and a damaged file costs only what is damaged. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "node/base/file.h"
+#include "node/state/state.h"
+
+#define FOLDER "/tmp/stagger-requests-XXXXXX"
+#define NAME "requests.json"
+
+static char folder[sizeof FOLDER];
+static struct settings *settings;
+static struct agent *agent;
+
+static int create_agent(void **state)
+{
+    struct fault fault;
+    (void)state;
+    memcpy(folder, FOLDER, sizeof folder);
+    assert_non_null(mkdtemp(folder));
+    settings = settings_create();
+    assert_true(settings_read_flag(settings, SETTING_AGENT_DIR, folder, &fault));
+    agent = calloc(1, sizeof *agent);
+    assert_non_null(agent);
+    agent->settings = settings;
+    return 0;
+}
+
+static int destroy_agent(void **state)
+{
+    (void)state;
+    file_remove(folder, NAME);
+    free(agent);
+    settings_destroy(&settings);
+    return rmdir(folder);
+}
+
+static void load_from(const char *text)
+{
+    struct fault fault;
+    assert_true(file_save(folder, NAME, text, strlen(text), &fault));
+    agent_load_requests(agent);
+}
+
+static void owner_and_outcome_outlast_the_agent(void **state)
+{
+    (void)state;
+    uint64_t first = agent_accept_request(agent, REQUEST_OF_PLAN, REQUEST_INSTALL, "v \"2\"", true);
+    uint64_t second =
+        agent_accept_request(agent, REQUEST_OF_AGREED_HEIGHT, REQUEST_RESTART, "", true);
+    agent_load_requests(agent);
+    assert_int_equal(requests_find_latest(&agent->requests, "v \"2\"")->id, first);
+    assert_int_equal(requests_find(&agent->requests, first)->stage, REQUEST_REPLACED);
+    assert_true(requests_withdraw(&agent->requests, REQUEST_OF_AGREED_HEIGHT));
+    assert_true(agent_accept_request(agent, REQUEST_OF_OPERATOR, REQUEST_RETURN, "v1", false) >
+                second);
+}
+
+static void a_failed_write_is_repeated(void **state)
+{
+    (void)state;
+    assert_int_equal(rmdir(folder), 0);
+    agent_accept_request(agent, REQUEST_OF_OPERATOR, REQUEST_INSTALL, "v2", true);
+    assert_int_equal(mkdir(folder, 0700), 0);
+    agent_save_requests(agent);
+    agent_load_requests(agent);
+    assert_non_null(requests_find_latest(&agent->requests, "v2"));
+}
+
+static void what_cannot_be_read_is_left_out(void **state)
+{
+    (void)state;
+    load_from("{\"version\":1,\"requests\":[{\"id\":");
+    assert_int_equal(agent->requests.count, 0);
+    load_from(
+        "{\"version\":1,\"requests\":[7,"
+        "{\"id\":2,\"owner\":\"plan\",\"kind\":\"install\",\"target\":\"v2\",\"stage\":\"failed\"},"
+        "{\"id\":2,\"owner\":\"plan\",\"kind\":\"install\",\"target\":\"v2\",\"stage\":\"done\"},"
+        "{\"id\":3,\"owner\":\"ladder\",\"kind\":\"install\",\"target\":\"v2\",\"stage\":\"done\"}]}");
+    assert_int_equal(agent->requests.count, 1);
+    assert_int_equal(requests_find_latest(&agent->requests, "v2")->stage, REQUEST_FAILED);
+}
+
+int main(void)
+{
+#define WITH_AGENT(name) cmocka_unit_test_setup_teardown(name, create_agent, destroy_agent)
+    const struct CMUnitTest tests[] = {
+        WITH_AGENT(owner_and_outcome_outlast_the_agent),
+        WITH_AGENT(a_failed_write_is_repeated),
+        WITH_AGENT(what_cannot_be_read_is_left_out),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
