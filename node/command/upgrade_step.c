@@ -127,11 +127,19 @@ static struct command_needs list_needs(const struct command_call *call)
         .root = ((const struct arguments *)call->wishes)->attempt.programs_need_root};
 }
 
+static void free_arguments(void *wishes)
+{
+    struct arguments *args = wishes;
+    free(args->attempt.program);
+    free(args->attempt.next);
+}
+
 static const struct command_input input = {
     .options = options,
     .settings = (const enum setting[]){SETTING_PROCESS_HOME, SETTING_CHAIN_OTHERS,
                                        SETTING_CHAIN_CA_FILE, SETTING_COUNT},
     .wishes = sizeof(struct arguments),
+    .clear = free_arguments,
     .rights = COMMAND_AS_HOME_OWNER,
     .list_needs = list_needs};
 
