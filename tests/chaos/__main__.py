@@ -22,7 +22,7 @@ from .machine.sandbox import Unavailable
 from .pair_table import format_pairs, measure_share
 from .progress import Progress
 from .report import Report, format_log
-from .runner import SOURCE, Result, Runner, build_released
+from .runner import SOURCE, TRIES_MAX, Result, Runner, build_released
 from .series import Series, make_calm_series, make_seed_series, make_single_series
 from .shrink import shrink
 from .story import Story
@@ -72,6 +72,8 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--devnet", type=Path, help="the stagger that runs the devnet; default that of the build")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), help="stories at a time; default one for each processor")
     parser.add_argument("--any-speed", action="store_true", help="judge only by the invariants that do not depend on the machine's speed")
+    parser.add_argument("--until", choices=INVARIANTS, metavar="INVARIANT",
+                        help=f"play each story of --seeds or --story again until it violates this one, at most {TRIES_MAX} times")
     parser.add_argument("--no-shrink", action="store_true", help="do not shrink the first story of each kind of violation")
     parser.add_argument("--expect", type=parse_expectation, metavar="N|NAMES",
                         help="succeed if at least N of the nine invariants of the design are violated, or all of these, such as whole,held-down")
@@ -83,6 +85,8 @@ def parse_options() -> argparse.Namespace:
     options = parser.parse_args()
     if options.sample is not None and not (options.sample > 0 and (options.kills or options.as_released)):
         parser.error("--sample takes a number above 0, and needs --kills or --as-released")
+    if options.until and not (options.seeds or options.story):
+        parser.error("--until needs --seeds or --story")
     if options.jobs < 1:
         parser.error("--jobs takes a number above 0")
     return options
@@ -103,9 +107,10 @@ class Printer:
                  for word in (f"--{name}", str(value))]
         return shlex.join(["python3", "-m", "tests.chaos", *given, "--log", "--no-shrink", *words])
 
-    def format_repeat(self, name: str) -> str:
-        option = self.series[name].option
-        return self.format_command(option, name) if option else self.format_command("--story", self.find_story(name).to_json())
+    def format_repeat(self, name: str, invariant: str = "") -> str:
+        option, value = self.series[name].option or "--story", name if self.series[name].option else self.find_story(name).to_json()
+        until = ["--until", invariant] if invariant in INVARIANTS and option in ("--seeds", "--story") else []
+        return self.format_command(*until, option, value)
 
     def print_result(self, summary: Summary, result: Result) -> None:
         lines = self.report.format_findings(summary)
@@ -125,15 +130,16 @@ class Printer:
         for key, names in self.report.group_failures(listed).items():
             name = min(names, key=lambda name: len(self.find_story(name).steps))
             print(f"\n{key[0]}: {key[1]}{' (expected)' * listed}\n    in {len(names)} of the stories: {', '.join(names[:12])}\n"
-                  f"    {self.format_repeat(name)}", flush=True)
+                  f"    {self.format_repeat(name, key[0])}", flush=True)
             if shrinks and key[0] in INVARIANTS:
                 story = shrink(runner, self.find_story(name), key)
                 print("    shrunk to:", *story.describe().splitlines(), sep="\n        ")
-                print(f"    {self.format_command('--story', story.to_json())}", flush=True)
+                print(f"    {self.format_command('--until', key[0], '--story', story.to_json())}", flush=True)
 
     def print_verdict(self) -> None:
         if obsolete := self.report.list_obsolete_lines():
-            print(f"\nthese violations no longer occur; remove them from {EXPECTED.relative_to(SOURCE)}:", *obsolete, sep="\n    ")
+            print(f"\nthese violations have not occurred; remove them from {EXPECTED.relative_to(SOURCE)} if --until does not find them either:",
+                  *obsolete, sep="\n    ")
         if self.options.print_unlisted and (unlisted := self.report.format_unlisted()):
             print(f"\nadd to {EXPECTED.relative_to(SOURCE)}, with each comment rewritten to say the fault:\n{unlisted}")
         print(f"\n{self.report.format_verdict()}")
@@ -179,6 +185,7 @@ def run_stories(options: argparse.Namespace, scratch: Path) -> int:
     if options.keep:
         options.keep.mkdir(parents=True, exist_ok=True)
     runner = Runner(build, program, options.devnet or build / "stagger", options.jobs, scratch, options.keep)
+    runner.until = options.until
     ledger = find_ledger(options, runner) if options.resume else None
     all_series = list_series(options, runner)
     if not any(series.stories for series in all_series):
@@ -186,6 +193,7 @@ def run_stories(options: argparse.Namespace, scratch: Path) -> int:
     printer = Printer(options, all_series, report)
     play_campaign(all_series, report, Progress(sys.stderr), ledger, printer.print_result)
     print(f"\n{report.format_totals()}; this run has taken {time.monotonic() - began:.0f} s")
+    runner.until = None
     runner.keep = None  # the files of a shrunk story would be mixed with those that were asked for
     printer.print_failures(runner, listed=True)
     printer.print_failures(runner, listed=False)

@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 import time
 from collections import Counter
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
@@ -28,6 +29,7 @@ from .tally import count_reached
 SOURCE = Path(__file__).resolve().parents[2]
 PATIENCE_S = 10  # in real time, for a process that computes; then the story's clock moves on without it
 MORE_PATIENCE_S = 120
+TRIES_MAX = 10  # for a violation that depends on the order of processes
 STORY_LIMIT_S = 900
 
 
@@ -82,6 +84,7 @@ class Runner:
                    clock.PRELOAD: build / "tests/libchaos_preload.so", str(puppets.PUPPET): build / "tests/chaos_puppet"}
         self.files = {inside: Path(shutil.copy(source, scratch / Path(inside).name)) for inside, source in sources.items()}
         devnet_sources = sorted(file for folder in ("sim/devnet", "sim/model") for file in (SOURCE / folder).rglob("*.*"))
+        self.until: str | None = None
         self.devnet_digest = hashlib.sha256(b"".join(file.read_bytes() for file in devnet_sources)).hexdigest()
 
     def replace_program(self, program: Path) -> "Runner":
@@ -113,7 +116,9 @@ class Runner:
         return Sandbox(partial(play_and_judge, story, patience_s, self.keep is not None), files, processor, self.keep)
 
     def run(self, stories: Iterable[Story]) -> Iterator[tuple[int, Result]]:
-        """Yields the position and the result of each story as it ends. If lag can have caused a violation, the story is repeated."""
+        """Yields the position and the result of each story as it ends. A story is repeated if lag can have caused a violation, and until it
+        violates the invariant `self.until`."""
+        tries: Counter[int] = Counter()
         waiting = [(position, story, PATIENCE_S) for position, story in enumerate(stories)][::-1]
         running: dict[int, tuple[Sandbox, float, tuple[int, Story, int]]] = {}
         try:
@@ -129,8 +134,12 @@ class Runner:
                         continue
                     del running[slot]
                     result = collect_result(sandbox, story)
+                    tries[position] += 1
                     if patience_s == PATIENCE_S and may_be_lag(result):
                         waiting.append((position, story, MORE_PATIENCE_S))
+                    elif self.until and tries[position] < TRIES_MAX and not result.error and all(name != self.until for name, _ in result.violations):
+                        print(f"{self.until} has held in try {tries[position]} of {TRIES_MAX}", flush=True)
+                        waiting.append((position, story, patience_s))
                     else:
                         yield position, result
         finally:
