@@ -173,8 +173,7 @@ class Lane(threading.Thread):
     def leave(self, agent, case, spoilt):
         """Takes the validator out of the set, by a forced pause or a turn, and switches the case's fault on."""
         if case.call not in HANDS:
-            status, said = agent.command("pause", "--reason", "a test", "--force", "--wait", "--timeout", "50s")
-            assert status == 0, said
+            poll(lambda: pause_by_force(agent), "enough others sign", LONG_S, 1)
             spoilt.turn(case.call, case.habit)
             return
         status, said = agent.command("reboot")
@@ -204,6 +203,13 @@ class Lane(threading.Thread):
         spoilt.turn("", "")
         poll(lambda: agent.status().get("state") in ("IDLE", "DONE"), "the turn is over", LONG_S, 0.5)  # who was limited asks slowly
         assert self.in_set(), "it is out again"
+
+
+def pause_by_force(agent):
+    """Returns False if the pause is refused because too few others sign, as happens on a busy machine while the other lanes are out."""
+    status, said = agent.command("pause", "--reason", "a test", "--force", "--wait", "--timeout", "50s")
+    assert status == 0 or "would stop the chain for good" in said, said
+    return status == 0
 
 
 def run_cases_on_chain(chain, cases, failures):

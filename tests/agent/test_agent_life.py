@@ -15,7 +15,8 @@ from tests.support.agent_case import Agent
 from tests.support.net import STAGGER, Devnet, need_stagger, poll
 from tests.support.wire import Account, plan_of, vote
 
-QUICK = ("--block-time", "300ms", "--timeout-propose", "300ms", "--min-validators", "2")
+# On the virtual clock each call to a node can take a tenth of a second, and a pause has to be sent within an epoch of three blocks.
+QUICK = ("--block-time", "600ms", "--timeout-propose", "300ms", "--min-validators", "2")
 PORT = 24100
 STATES = ("JOINING", "WAITING", "PAUSING", "PAUSED", "OFFLINE", "SYNCING", "UNPAUSING", "SETTLING", "DONE")
 AWAY = STATES[2:8]
@@ -122,7 +123,7 @@ class Life(unittest.TestCase):
             self.assertEqual(self.agent.stop(), 0)
             self.agent.start()
             self.agent.until(lambda s: s["stage"] == "running", "it runs")
-            self.net.next_blocks(4, 1)  # a life of about a second
+            self.net.next_blocks(4, 1)  # a short life
         self.finishes(version)
 
     def test_journal_from_a_backup(self):

@@ -45,6 +45,8 @@ stagger_pytest(test_untrusted_plan devnet 300 test_untrusted.py ONLY Plans)
 
 stagger_pytest(test_root_rights run 600 test_root_rights.py)
 stagger_pytest(test_root_rights_evidence command 300 test_root_rights_evidence.py)
+# LeakSanitizer cannot look into a process that has changed its user.
+set_property(TEST test_root_rights_evidence PROPERTY ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=string_append::detect_leaks=0")
 stagger_pytest(test_setup command 600 test_setup.py EXCEPT FirstTurn)
 stagger_pytest(test_setup_takeover command 300 test_setup_takeover.py)
 stagger_pytest(test_setup_rights command 600 test_setup_rights.py)

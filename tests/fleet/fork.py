@@ -247,7 +247,7 @@ def cancel_and_confirm_again(host: Host, patience_s: float) -> None:
 
 def play_rolling_upgrade(fleet: ForkFleet) -> None:
     """A plan without a halt: the agents install it in turns, before its time."""
-    assert fleet.hosts[0].talk({"command": "hold"})["ok"]
+    poll(lambda: fleet.hosts[0].talk({"command": "hold"}).get("ok"), "agent 0 is held", fleet.patience_s, 0.5)
     when = fleet.propose(GOOD, 1, "fork-1", "--instate", "--skip-handler", *fleet.release(), ahead_s=900)
     cancel_and_confirm_again(fleet.hosts[0], fleet.patience_s)
     for host in fleet.hosts:

@@ -24,7 +24,7 @@ SCRIPTS = {
     "fleet_late_exit": "tests.fleet.late_exit",
     "fleet_open": "tests.fleet.open",
     "fleet_pool": "tests.fleet.pool",
-    "fleet_quiet": "tests.fleet.fork --quiet --kills 2",
+    "fleet_quiet": "tests.fleet.fork --quiet --kills 2 --seed 1",
     "fleet_reboot": "tests.fleet.reboot",
     "fleet_rehearse": "tests.fleet.fork --rehearse",
     "fleet_rolling": "tests.fleet.fork --rolling",

@@ -12,6 +12,7 @@ test that is killed takes its devnet along (PR_SET_PDEATHSIG). $DEVNET_KEEP keep
 
 Nothing here waits for a length of time: poll() asks again until something is so, and fails after PATIENCE_S.
 """
+import contextlib
 import ctypes
 import http.client
 import json
@@ -105,6 +106,25 @@ def ask(url, method, /, **params):
     return result_of(fetch(url, body)[1])
 
 
+def kill_stray_nodes(folder):
+    """Kills each node that runs the binary of a devnet in this folder. One that was just starting holds no lock yet, and would keep its
+    port for ever."""
+    for arguments in Path("/proc").glob("[0-9]*/cmdline"):
+        with contextlib.suppress(OSError):
+            if os.fsencode(f"devnet\0program-main\0{folder}/") in arguments.read_bytes():
+                os.kill(int(arguments.parent.name), signal.SIGKILL)
+
+
+def is_port_free(port):
+    with socket.socket() as probe:
+        probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        try:
+            probe.bind(("127.0.0.1", port))
+        except OSError:
+            return False
+        return True
+
+
 CLAIMS = []  # sockets that live as long as this process
 
 
@@ -120,7 +140,8 @@ def claim_ports():
             claim.close()
             continue
         CLAIMS.append(claim)
-        return base
+        if all(is_port_free(port) for port in range(base, base + 99)):  # a test that was killed can have left a node
+            return base
     raise AssertionError("every hundred ports belong to somebody")
 
 
@@ -247,6 +268,7 @@ class Devnet:
             self.supervisor.wait()
         finally:
             self.kill_all()
+            kill_stray_nodes(self.home)
             if os.environ.get("DEVNET_KEEP"):
                 print(f"kept: {self.home}")
             else:
