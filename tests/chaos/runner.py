@@ -8,7 +8,6 @@ import subprocess
 import tempfile
 import time
 from collections import Counter
-from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
