@@ -165,6 +165,7 @@ class Changing(Case):
         before = (self.home / "config/app.toml").read_text()
         self.prepare(FAR)
         self.wait_state("armed")
+        self.assertEqual(self.type("wait --for done").returncode, 0)  # the node is armed before its turn is over
         self.type("hold")
         self.assertIn("no turn can come before height 100000", self.prepare(FAR + 1).stderr)
         self.assertEqual(self.wait_state("moving")["armed_height"], FAR)
