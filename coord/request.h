@@ -1,4 +1,4 @@
-/* Requests to restart the node, each with its owner and its outcome. Whoever waits for one, or
+/* Requests to restart the node, each with its owner and its outcome. A part that waits for one, or
  * withdraws one, reads it here, because the turn's memory has only the latest of them.
  *
  *     WAITING --> CARRIED_OUT --> DONE

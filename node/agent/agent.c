@@ -71,7 +71,7 @@ static bool order_reboot(struct agent *agent, enum request_owner owner, const ch
     return answer == NULL;
 }
 
-/* Withdraws a request, as an operator would by `stagger cancel`. A turn that has begun goes on. */
+/* Withdraws a request, as an operator would by `stagger cancel`. A turn that has begun continues. */
 static void withdraw_reboot(struct agent *agent, enum request_owner owner)
 {
     const struct agent_request cancel = {

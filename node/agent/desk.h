@@ -90,7 +90,7 @@ struct agent_waiter {
     struct control_client *client; /* NULL: nobody */
     bool watch;                    /* the whole status at every change */
     enum agent_goal goal;
-    bool commanded;         /* behind a command of its own, */
+    bool commanded;         /* after a command of its own, */
     enum coord_command own; /* this one */
     bool awaits_restart;    /* that was carried out without a turn (restart.h) */
     struct request request; /* of its `reboot`, as last seen; id 0: none */

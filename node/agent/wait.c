@@ -80,8 +80,8 @@ static json_t *answer_restart_outside_set(const struct agent *agent)
     return reached("done", text);
 }
 
-/* Returns the answer for work that has not succeeded, or NULL. Whoever has no request of his own
- * hears how the latest turn has ended. */
+/* Returns the answer for work that has not succeeded, or NULL. A waiter without a request
+ * is told how the latest turn has ended. */
 static json_t *find_failure(const struct agent *agent, const struct request *request)
 {
     bool has_failed = request->id ? request->stage == REQUEST_FAILED : agent->core.memory.failed;

@@ -17,7 +17,7 @@ static const char *const kinds[REQUEST_KIND_COUNT] = {"restart", "install", "ret
 static const char *const stages[REQUEST_STAGE_COUNT] = {"waiting", "carried-out", "done",
                                                         "failed",  "cancelled",   "replaced"};
 
-/* Returns the index of `word`, or `count` if it is none of the words. */
+/* Returns the index of `word`, or `count` if it is not in the list. */
 static unsigned find_word(const char *word, const char *const *words, unsigned count)
 {
     unsigned i = 0;

@@ -90,7 +90,7 @@ void next_binary_prepare(struct agent *agent, const char *name, const char *info
 bool next_binary_is_image_built_here(const struct agent *agent);
 /* Returns the version or image that the turn installs; "" only restarts the node. */
 const char *next_binary_get_target(const struct agent *agent);
-/* Returns the latest request for the rolling upgrade's version, whoever has made it, or NULL. */
+/* Returns the latest request for the rolling upgrade's version, of any owner, or NULL. */
 const struct request *next_binary_find_request(const struct agent *agent);
 
 /* --- node_height.c --- */

@@ -108,7 +108,9 @@ class Printer:
         return shlex.join(["python3", "-m", "tests.chaos", *given, "--log", "--no-shrink", *words])
 
     def format_repeat(self, name: str, invariant: str = "") -> str:
-        option, value = self.series[name].option or "--story", name if self.series[name].option else self.find_story(name).to_json()
+        option, value = self.series[name].option, name
+        if not option:
+            option, value = "--story", self.find_story(name).to_json()
         until = ["--until", invariant] if invariant in INVARIANTS and option in ("--seeds", "--story") else []
         return self.format_command(*until, option, value)
 
