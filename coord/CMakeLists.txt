@@ -17,6 +17,7 @@ add_library(stagger_coord STATIC
     lots.c
     member.c
     open.c
+    owner.c
     reopen.c
     request.c
     roll.c

@@ -182,7 +182,7 @@ enum coord_event_kind {
     EVENT_REFUSED, /* CheckTx refused it, or it could not be sent */
     EVENT_SELF,    /* our validator's state on the chain, as asked for */
     EVENT_NODE,    /* our node's state */
-    EVENT_RUNTIME, /* a step of the runtime ended; a REINIT that no turn has asked for is an upgrade's. STEP_NONE, not
+    EVENT_RUNTIME, /* a step of the runtime ended; a REINIT that no turn has asked for means EVENT_UPGRADED. STEP_NONE, not
                       ok: the node has exited by itself */
     EVENT_OPERATOR, /* a command; the latest block has been delivered before it */
     EVENT_PLAN,     /* an upgrade is pending, or no longer */
@@ -192,6 +192,7 @@ enum coord_event_kind {
     EVENT_TIME,  /* the instant that coord_deadline() asked for */
     EVENT_PERMIT,    /* of the open draw (open.h), good at this instant */
     EVENT_WITHDRAWN, /* the group has refused the step STOP after all; that is no failure */
+    EVENT_UPGRADED,  /* an upgrade replaces the version that a turn has left, on trial or failed */
     EVENT_KIND_COUNT,
 };
 
@@ -235,6 +236,8 @@ struct coord_node {
     bool
         unproven; /* the installed version has not passed its trial, whatever turn or maintenance has come in between */
     bool final;   /* it runs after an upgrade's height: the previous one cannot return */
+    bool
+        is_upgrading; /* it does not answer, and an upgrade starts it: that counts as catching up */
 };
 
 struct coord_plan {

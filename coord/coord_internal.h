@@ -87,6 +87,7 @@ void change_begin(struct step *s);
 /* The turn is cancelled after its node was taken down. */
 void change_cancel(struct step *s);
 void change_on_withdrawn(struct step *s); /* EVENT_WITHDRAWN */
+void change_on_upgraded(struct step *s);  /* EVENT_UPGRADED */
 
 /* A chain that can pause nobody has a way of its own through the states. */
 bool silent_chain(const struct view *view);

@@ -299,6 +299,8 @@ static void on_node(struct step *s)
     const struct coord_memory *m = &s->c->memory;
     s->c->node = s->event->node;
     s->c->node.known = true;
+    if (s->c->node.is_upgrading) /* so no turn starts it, and the validator does not return yet */
+        s->c->node.reachable = s->c->node.key_matches = s->c->node.catching_up = true;
     if (s->c->node.reachable && m->step == STEP_NONE)
         s->c->again = INSTANT_NEVER;
     /* a turn that nobody remembers may have left it down; one that does not come up is not started at every look */
@@ -335,6 +337,7 @@ static void (*const handlers[EVENT_KIND_COUNT])(struct step *) = {
     [EVENT_STORE] = on_store,
     [EVENT_TIME] = on_time,
     [EVENT_WITHDRAWN] = change_on_withdrawn,
+    [EVENT_UPGRADED] = change_on_upgraded,
 };
 
 static bool anything_between(uint64_t value, uint64_t count)

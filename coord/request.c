@@ -21,6 +21,12 @@ static bool has_waiting_turn(const struct requests *requests)
     return false;
 }
 
+static bool is_outdated(const struct requests *requests, const struct request *request)
+{
+    return waits_for_turn(request) && request->kind != REQUEST_RESTART &&
+           request->era != REQUEST_ANY_ERA && request->era != requests->era;
+}
+
 static void set_stage(struct requests *requests, struct request *request, enum request_stage stage)
 {
     request->stage = stage;
@@ -82,6 +88,7 @@ uint64_t requests_accept(struct requests *requests, const struct request *wanted
     struct request *added = &requests->list[requests->count++];
     *added = *wanted;
     added->id = latest_id + 1;
+    added->era = wanted->era == REQUEST_ANY_ERA ? REQUEST_ANY_ERA : requests->era;
     set_stage(requests, added, REQUEST_WAITING);
     return added->id;
 }
@@ -97,6 +104,33 @@ bool requests_withdraw(struct requests *requests, enum request_owner owner)
         }
     }
     return has_withdrawn && !has_waiting_turn(requests);
+}
+
+/* --- eras --- */
+
+void requests_enter_era(struct requests *requests, uint64_t era)
+{
+    if (era == 0 || era == requests->era)
+        return;
+    requests->era = era;
+    requests->has_changed = true;
+}
+
+bool requests_have_outdated(const struct requests *requests)
+{
+    for (uint32_t i = 0; i < requests->count; i++)
+        if (is_outdated(requests, &requests->list[i]))
+            return true;
+    return false;
+}
+
+bool requests_end_outdated(struct requests *requests)
+{
+    bool had_some = requests_have_outdated(requests);
+    for (uint32_t i = 0; i < requests->count; i++)
+        if (is_outdated(requests, &requests->list[i]))
+            set_stage(requests, &requests->list[i], REQUEST_OUTDATED);
+    return had_some && !has_waiting_turn(requests);
 }
 
 /* --- what happens to the node --- */
@@ -130,7 +164,8 @@ static void adopt_turn(struct requests *requests, const char *target)
 {
     struct request found = {.owner = REQUEST_OF_OPERATOR,
                             .kind = *target ? REQUEST_INSTALL : REQUEST_RESTART,
-                            .needs_turn = true};
+                            .needs_turn = true,
+                            .era = REQUEST_ANY_ERA};
     size_t length = strlen(target);
     memcpy(found.version, target,
            length < sizeof found.version ? length : sizeof found.version - 1);
@@ -159,6 +194,7 @@ void requests_follow_turn(struct requests *requests, const struct coord_event *e
     if (!is_start && after->step == STEP_RESTORE && before->step != STEP_RESTORE)
         end_rolled_back(requests, outcome);
     if (after->errand != ERRAND_REBOOT && after->later_ms == 0) {
+        (void)requests_end_outdated(requests);
         move_waiting(requests, true, outcome);
         return;
     }

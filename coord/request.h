@@ -2,13 +2,14 @@
  * withdraws one, reads it here, because the turn's memory has only the latest of them.
  *
  *     WAITING --> CARRIED_OUT --> DONE
- *        +------------+---------> FAILED, CANCELLED, REPLACED
+ *        +------------+---------> FAILED, CANCELLED, REPLACED, OUTDATED
  *
  *   R1 requests that wait for a turn share it. A version that the turn will no longer install is replaced.
  *   R2 a request is done when it was carried out, and the trial after it is over.
  *   R3 a version that is rolled back, or replaced in its trial, is not done. A restart stays one, unless the node fails.
  *   R4 an owner withdraws only its own request. The turn is cancelled once no one waits for it.
  *   R5 an outcome never changes.
+ *   R6 a version is installed in the era in which it was asked for, or not at all (HOST.md).
  */
 #ifndef STAGGER_COORD_REQUEST_H
 #define STAGGER_COORD_REQUEST_H
@@ -17,6 +18,7 @@
 
 #define REQUEST_VERSION_MAX 200 /* with its terminator */
 #define REQUESTS_MAX 16
+#define REQUEST_ANY_ERA UINT64_MAX /* of a request from an earlier release */
 
 enum request_owner {
     REQUEST_OF_OPERATOR,
@@ -41,6 +43,7 @@ enum request_stage {
     REQUEST_FAILED,
     REQUEST_CANCELLED,
     REQUEST_REPLACED,
+    REQUEST_OUTDATED, /* an upgrade has come before its turn */
     REQUEST_STAGE_COUNT,
 };
 
@@ -50,11 +53,13 @@ struct request {
     enum request_kind kind;
     char version[REQUEST_VERSION_MAX]; /* "": it names none */
     bool needs_turn; /* otherwise a rollback or an upgrade that is in progress carries it out */
+    uint64_t era;
     enum request_stage stage;
 };
 
 /* The latest requests, the oldest first. All zero is an empty list. */
 struct requests {
+    uint64_t era; /* the height or the time of the latest upgrade that the node has reached, or 0 */
     uint32_t count;
     struct request list[REQUESTS_MAX];
     bool has_changed; /* since the caller has stored the list and cleared this */
@@ -67,6 +72,15 @@ uint64_t requests_accept(struct requests *requests, const struct request *wanted
 /* Cancels the owner's requests that wait for a turn. Returns whether that turn has lost its last
  * request by this, so that the caller has to cancel it. */
 bool requests_withdraw(struct requests *requests, enum request_owner owner);
+
+/* Takes note that the node has reached this upgrade. 0 stands for no news. */
+void requests_enter_era(struct requests *requests, uint64_t era);
+
+/* Returns whether a request to change the version has waited since an earlier era. */
+bool requests_have_outdated(const struct requests *requests);
+
+/* Ends those requests. Returns what requests_withdraw() does. */
+bool requests_end_outdated(struct requests *requests);
 
 /* Takes note of one step of the core, which has changed its memory from `before` to `after`.
  * `target` is the version that its turn is to install. */

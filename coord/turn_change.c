@@ -236,6 +236,17 @@ static void on_step_done(struct step *s)
     step_effect(s, (struct coord_effect){.kind = EFFECT_ASK_NODE});
 }
 
+/* Forgets the trial and the failure of a version that an upgrade replaces. */
+void change_on_upgraded(struct step *s)
+{
+    struct coord_memory *m = &s->c->memory;
+    if (m->step != STEP_NONE || !(m->failed || m->trial))
+        return;
+    m->failed = false;
+    s->dirty = true;
+    change_leave(s);
+}
+
 /* Handles EVENT_RUNTIME: the result of a step, or an exit of the node. */
 void change_on_runtime(struct step *s)
 {
@@ -244,11 +255,8 @@ void change_on_runtime(struct step *s)
     bool ok = s->event->runtime.ok;
     if (step == STEP_NONE && !ok)
         on_node_exited(s);
-    if (m->step == STEP_NONE && (m->failed || m->trial) && step == STEP_REINIT && ok) {
-        m->failed = false; /* the version that a turn left has been replaced */
-        s->dirty = true;
-        change_leave(s);
-    }
+    if (step == STEP_REINIT && ok) /* as the journals of earlier releases say it */
+        change_on_upgraded(s);
     if (m->step != STEP_NONE && step == m->step)
         (ok ? on_step_done : on_step_failed)(s);
 }

@@ -302,7 +302,7 @@ bool ladder_memory_valid(const struct ladder_memory *memory);
 struct roll_record ladder_record(const struct ladder *ladder); /* to publish */
 bool ladder_may_drop(const struct ladder *ladder); /* the data of the halt can be deleted */
 
-/* Returns whether the node is not a validator and has never signed. It can then leave an attempt by
+/* Returns whether the node is not a validator and has signed nothing since the halt. It can then leave an attempt by
  * itself, at LADDER_GIVE_UP: it has no vote that could end up on two chains. */
 bool ladder_is_follower(const struct ladder *ladder);
 

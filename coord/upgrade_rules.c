@@ -57,7 +57,7 @@ static int64_t power_of_others(const struct attempt_step *c, enum roll_ask ask)
 bool ladder_is_follower(const struct ladder *l)
 {
     const struct ladder_memory *m = &l->memory;
-    return l->policy->is_follower && !m->blind && m->own[0].height.n == 0 &&
+    return l->policy->is_follower && !m->blind && m->own[0].height.n <= m->last.n &&
            m->own[1].height.n == 0;
 }
 

@@ -57,6 +57,7 @@ add_library(stagger_node STATIC
     agent/node_state.c
     agent/notifications.c
     agent/operator.c
+    agent/owner.c
     agent/page.c
     agent/peers.c
     agent/refusal.c
@@ -412,7 +413,7 @@ add_library(stagger_node STATIC
     state/permit.c
     state/queries.c
     state/reason.c
-    state/requests.c
+    state/record.c
     state/role.c
     state/self.c
     status/account.c
@@ -470,6 +471,7 @@ add_library(stagger_node STATIC
     upgrade/agreed_rules.c
     upgrade/at_height.c
     upgrade/at_height_report.c
+    upgrade/steps.c
     upgrade/supervised.c
     upgrade/switch_record.c
     upgrade/versions.c

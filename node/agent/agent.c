@@ -10,7 +10,6 @@
 #include "node/agent/internal.h"
 #include "node/state/permit.h"
 #include "node/agent/peers.h"
-#include "node/agent/restart.h"
 #include "node/agent/role.h"
 #include "node/base/file.h"
 #include "node/base/json_value.h"
@@ -77,7 +76,8 @@ static void withdraw_reboot(struct agent *agent, enum request_owner owner)
     const struct agent_request cancel = {
         .question = ASK_CANCEL, .expected_ms = EXPECTED_UNSAID, .owner = owner};
     if (agent->core.memory.errand == ERRAND_REBOOT &&
-        coord_between_turns(agent->core.memory.state) && requests_withdraw(&agent->requests, owner))
+        coord_between_turns(agent->core.memory.state) &&
+        requests_withdraw(&agent->owner.requests, owner))
         json_decref(agent_order(agent, NULL, &cancel));
 }
 
@@ -86,8 +86,8 @@ static void settle_requests(struct agent *agent)
 {
     if (agent->turn.started && agent_is_idle(agent) && !agent_is_in_upgrade(agent) &&
         !agent->core.memory.trial && agent->guard.trial.record.stage == TRIAL_NONE)
-        requests_settle(&agent->requests);
-    agent_save_requests(agent);
+        requests_settle(&agent->owner.requests);
+    agent_save_record(agent);
 }
 
 /* The others may have said before us what we wait for. */
@@ -141,13 +141,11 @@ static void on_beat(void *owner)
     agent_blind_poll(agent);
     agent_offer_permit_to_follower(agent);
     upgrade_poll(agent);
-    restart_resume(agent);
     settle_requests(agent);
     agent_rollcall_poll(agent);
     alarm_poll(agent);
     status_track_node_downtime(agent);
-    if (agent->turn.started)
-        agent_runtime_follow(agent);
+    agent_decide(agent);
     agent_page_poll(agent);
     agent_control_changed(agent);
     agent_notifications_poll(agent);
@@ -273,7 +271,7 @@ static bool open_all(struct agent *agent, struct fault *fault)
         !agent_rollcall_start(agent, fault) || !agent_control_start(agent, fault) ||
         !agent_web_start(agent, fault))
         return false;
-    agent_load_requests(agent);
+    agent_load_record(agent);
     agent_notifications_start(agent);
     agent_host_start(agent);
     return guard_open(agent, agent_stop_second_signer, fault) && upgrade_create(agent, fault) &&
@@ -290,7 +288,8 @@ struct agent *agent_create(const struct agent_config *config, struct fault *faul
                                                 .changed = on_changed,
                                                 .block = agent_page_record_block,
                                                 .accepts = agent_accepts,
-                                                .node = agent_runtime_upgrade,
+                                                .ask = agent_ask_owner,
+                                                .ended = agent_end_step,
                                                 .turn = order_reboot,
                                                 .withdraw = withdraw_reboot,
                                                 .talk = agent_peers_start,
@@ -334,6 +333,7 @@ void agent_destroy(struct agent **a)
     wake_destroy(&agent->life.beat);
     wake_destroy(&agent->turn.wake);
     wake_destroy(&agent->node.wake);
+    wake_destroy(&agent->node.decision);
     wake_destroy(&agent->follow.again);
     agent_control_stop(agent);
     agent_web_stop(agent);

@@ -54,7 +54,7 @@ void agent_suspend(struct agent *agent)
 
 void agent_suspend_for_upgrade(struct agent *agent)
 {
-    agent_runtime_replaced(agent); /* the upgrade will replace the version */
+    agent->life.suspended = true;
     agent_blind_end(agent);
     agent_suspend(agent);
     agent_blocks_stop(agent);

@@ -117,6 +117,8 @@ static void self_beat(struct agent *agent, int64_t now_ms)
 /* What makes no difference to the core need not be told, and journalled, again. */
 static bool same_node(const struct coord_node *a, const struct coord_node *b)
 {
+    if (a->is_upgrading || b->is_upgrading)
+        return a->known == b->known && a->is_upgrading == b->is_upgrading;
     return a->known == b->known && a->reachable == b->reachable &&
            a->catching_up == b->catching_up && a->key_matches == b->key_matches &&
            (a->lag <= 2) == (b->lag <= 2) && (a->new_blocks > 0) == (b->new_blocks > 0) &&
@@ -127,10 +129,9 @@ static bool same_node(const struct coord_node *a, const struct coord_node *b)
 /* The validator cannot return by then. */
 bool agent_judge_upgrade(const struct agent *agent, struct coord_node *node)
 {
-    if (node->reachable || agent->node.holder == HELD_BY_TURN)
+    if (node->reachable || !agent_is_upgrading(agent))
         return false;
-    *node = (struct coord_node){
-        .known = true, .reachable = true, .key_matches = true, .catching_up = true};
+    *node = (struct coord_node){.known = true, .is_upgrading = true};
     return true;
 }
 
@@ -144,7 +145,8 @@ void agent_tell_node(struct agent *agent)
     if (same_node(&agent->core.node, &event.node))
         return;
     agent->queries.node_asked_ms = 0;
-    if (event.node.reachable && !agent->core.node.reachable) /* the comparison is of before */
+    if (event.node.reachable && (!agent->core.node.reachable ||
+                                 agent->core.node.is_upgrading)) /* the comparison is of before */
         chain_compare(agent->chain, NULL, NULL);
     agent_event(agent, &event);
 }

@@ -5,7 +5,8 @@
  *     blocks.c     reads blocks into view and journal; blind.c runs the core if none can be read
  *     step.c       turns: events into the core and effects out, the one place that calls coord_step()
  *     send.c       sends the core's transactions
- *     runtime.c    the node's steps, and the runtime's state for the journal
+ *     runtime.c    what the node's driver reports
+ *     owner.c      the node's steps, the one place that calls owner_decide()
  *     chain.c      periodic queries of the chain; node_state.c derives the node's state from them
  *
  * Others have a header of their own: desk.h (operators), peers.h (gossip), host.h (reboots of
@@ -57,7 +58,7 @@ void agent_blind_end(struct agent *agent);
 void agent_blind_poll(struct agent *agent);
 
 /* Stops turns and the reading of blocks until the agent is replaced, because an upgrade takes over
- * the node. It also ends a version's trial and discards the agent's copy of the signing state. */
+ * the node. */
 void agent_suspend_for_upgrade(struct agent *agent);
 
 /* --- forget.c --- */
@@ -98,16 +99,20 @@ void agent_send_resume(struct agent *agent);
 /* --- runtime.c --- */
 
 MUST_CHECK bool agent_runtime_start(struct agent *agent, struct fault *fault);
-void agent_runtime_step(struct agent *agent, enum coord_step_kind step);
-void agent_runtime_block(struct agent *agent); /* the view has taken in one more */
-/* Tells the runtime to keep the node up or to leave it to the operator, as the core's state
- * requires. */
-void agent_runtime_follow(struct agent *agent);
 
-MUST_CHECK bool agent_runtime_upgrade(struct agent *agent, const struct node_step *step,
-                                      struct fault *fault); /* callbacks.node */
-/* Forgets a turn's failure, because a different version is being installed. */
-void agent_runtime_replaced(struct agent *agent);
+/* --- owner.c --- */
+
+/* Asks the owner what happens to the node next, and carries that out. Call it after each change. */
+void agent_decide(struct agent *agent);
+/* Does the same from a timer, where no caller is using the feed of blocks. */
+void agent_decide_now(void *agent);
+void agent_ask_owner(struct agent *agent, enum owner_cause cause, enum owner_goal goal);
+/* Ends the step in progress, tells the part that has asked for it, and decides again. */
+void agent_end_step(struct agent *agent, bool ok, const char *text);
+
+void agent_runtime_block(struct agent *agent); /* the view has taken in one more */
+/* Begins the turn's STOP that has waited for the validator's last signature. */
+void agent_begin_held_stop(struct agent *agent);
 
 /* --- chain.c --- */
 
@@ -116,8 +121,7 @@ void agent_ask_node(struct agent *agent);
 /* Passes the node's state from the feed to the core, if it has changed. */
 void agent_tell_node(struct agent *agent);
 void agent_node_restarted(struct agent *agent);
-/* Returns true between two tries of an upgrade, and then marks `node` as catching up so that the
- * core does not start it. */
+/* Returns true if the node does not answer because of an upgrade, and then says so in `node`. */
 bool agent_judge_upgrade(const struct agent *agent, struct coord_node *node);
 void agent_ask_plan(struct agent *agent);
 /* Passes the latest upgrade plan to the core, if it has changed. */

@@ -17,14 +17,13 @@ static bool does_node_run(const struct agent *agent)
 static bool can_restart_node(const struct agent *agent)
 {
     return agent->runtime && runtime_traits(agent->runtime)->starts &&
-           agent->node.step == STEP_NONE && agent->node.holder != HELD_BY_UPGRADE;
+           agent->node.step == STEP_NONE && !agent_upgrade_has_node(agent);
 }
 
 void agent_stop_second_signer(struct agent *agent)
 {
     int64_t *stopped_ms = &agent->guard.key.stopped_ms;
-    bool is_start_waiting = agent->node.step == STEP_START &&
-                            agent->node.holder != HELD_BY_UPGRADE &&
+    bool is_start_waiting = agent->node.step == STEP_START && !agent_upgrade_has_node(agent) &&
                             agent->guard.answer == START_NOT_AS_SECOND_SIGNER;
     if (!(can_restart_node(agent) || is_start_waiting) || !does_node_run(agent) ||
         (*stopped_ms != 0 && zclock_mono() - *stopped_ms < STOP_AGAIN_MS))

@@ -17,7 +17,7 @@ static bool has_chain_stopped(const struct agent *agent, const struct coord_node
     bool asked = agent->turn.asked_ms > agent->follow.block_seen_ms;
     int64_t least_ms = asked || !node->reachable ? HALTED_MS : UNATTENDED_HALT_MS;
     bool followed = zclock_mono() - agent->follow.ready_ms >= HALTED_MS;
-    return agent_is_ready(agent) && agent->node.holder == HELD_BY_TURN && !agent->follow.halted &&
+    return agent_is_ready(agent) && !agent_is_in_upgrade(agent) &&
            (*agent->node.missed || (followed && agent_silent_ms(agent, least_ms) > 0));
 }
 
@@ -39,7 +39,7 @@ static bool is_restart_harmless(const struct agent *agent, const struct coord_no
     bool crashes = guard_is_crashing(agent) && !node->reachable;
     bool is_overdue =
         agent->alarm.answer == ALARM_RINGS && agent->turn.asked_ms > agent->alarm.evidence.made_ms;
-    return agent->core.memory.errand == ERRAND_REBOOT && agent->node.holder == HELD_BY_TURN &&
+    return agent->core.memory.errand == ERRAND_REBOOT && !agent_is_upgrading(agent) &&
            (is_stuck || is_overdue || crashes || is_mute_for_wrong_key(agent, node) ||
             agent->guard.signing.needs_restart);
 }

@@ -142,8 +142,8 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
 static void answer(struct agent *agent, struct control_client *client,
                    const struct agent_request *request, json_t *object)
 {
-    bool restarts = request->question != ASK_PAUSE && !*request->target &&
-                    agent->node.restart.stage != RESTART_NONE;
+    bool restarts =
+        request->question != ASK_PAUSE && !*request->target && owner_is_restarting(&agent->owner);
     if (!request->wait || !in_bool(object, "ok")) {
         control_answer(client, object);
         return;
@@ -263,7 +263,11 @@ static void on_checked(void *owner, bool ok, const char *text)
     desk->check_open = desk->check_own = false;
     desk->checking = NULL;
     if (!client && !own)
-        return; /* nobody waits for it any more */
+        return;                   /* nobody waits for it any more */
+    if (!agent->life.suspended) { /* an era that has just begun must not end this request */
+        guard_poll_trial(agent);
+        agent_decide(agent);
+    }
     json_t *object =
         ok ? aim_reboot(agent, &desk->reboot) : json_refusal(COMMAND_REFUSED, "target", "%s", text);
     if (in_bool(object, "ok"))

@@ -4,14 +4,13 @@
 #include <inttypes.h>
 
 #include "node/agent/internal.h"
-#include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/group/group.h"
 #include "node/guard/guard.h"
 #include "node/state/permit.h"
+#include "node/upgrade/steps.h"
 #include "node/upgrade/upgrade.h"
 
-#define NAME "restart"
 #define RETURN_MS 60000 /* after its start, the node has so long to give evidence */
 
 /* --- the request --- */
@@ -33,7 +32,7 @@ bool restart_takes_request(const struct agent *agent, const struct agent_request
     if (request->question != ASK_REBOOT || *request->target || request->restore ||
         request->end_maintenance || request->owner != REQUEST_OF_OPERATOR)
         return false;
-    if (request->now || agent->node.restart.stage != RESTART_NONE)
+    if (request->now || owner_is_restarting(&agent->owner))
         return true;
     bool is_in_halt = agent->follow.halted && !agent->life.suspended && !agent->node.halted;
     bool is_down = agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN;
@@ -44,20 +43,20 @@ bool restart_takes_request(const struct agent *agent, const struct agent_request
 
 json_t *restart_find_refusal(const struct agent *agent, const struct agent_request *request)
 {
-    enum coord_step_kind step = agent->node.step;
-    bool is_changing = agent->guard.trial.record.stage == TRIAL_RETURNING ||
-                       agent->core.memory.step == STEP_REINIT;
+    bool is_starting = runtime_is_starting(agent->runtime);
+    bool is_changing = agent->node.step != STEP_NONE || agent->core.memory.step == STEP_REINIT ||
+                       agent->guard.trial.record.stage == TRIAL_RETURNING;
     json_t *refusal = upgrade_refusal(agent, "restart");
-    if (refusal)
+    if (refusal || (is_starting && request->now))
         return refusal;
-    if (agent->node.restart.stage != RESTART_NONE && (step != STEP_START || !request->now))
+    if (owner_is_restarting(&agent->owner))
         return json_refusal(COMMAND_REFUSED, "busy", "the node is being restarted already");
-    if (is_changing || (step != STEP_NONE && step != STEP_START))
-        return json_refusal(COMMAND_REFUSED, "busy",
-                            "the agent is stopping or changing the node, and starts it after that");
-    if (step == STEP_START && !request->now)
+    if (is_starting)
         return json_refusal(COMMAND_REFUSED, "busy",
                             "the node is being started: `stagger reboot --now` interrupts that");
+    if (is_changing)
+        return json_refusal(COMMAND_REFUSED, "busy",
+                            "the agent is stopping or changing the node, and starts it after that");
     return NULL;
 }
 
@@ -100,35 +99,10 @@ static json_t *list_costs(const struct agent *agent)
 
 /* --- the steps --- */
 
-static void begin_step(struct agent *agent, enum coord_step_kind step)
-{
-    struct agent_node *node = &agent->node;
-    node->restart.stage = step == STEP_STOP ? RESTART_STOPPING : RESTART_STARTING;
-    node->step = node->carried_step = step;
-    node->step_ms = zclock_mono();
-    node->facts.is_restart = true;
-    if (step == STEP_START && node->waits == STEP_START)
-        node->waits = STEP_NONE; /* the end of this one answers it */
-    node->restart.height = agent->alarm.latest.height;
-    if (step == STEP_START)
-        guard_forget_failure_cause(agent);
-    if (step == STEP_STOP && guard_signs_elsewhere(agent))
-        runtime_stop_at_once(agent->runtime);
-    else
-        runtime_step(agent->runtime, step);
-}
-
 void restart_node(struct agent *agent)
 {
-    struct fault fault;
-    /* A full disk must not prevent the restart that it makes necessary. */
-    if (!file_save(agent_dir(agent), NAME, "", 0, &fault))
-        agent_say(agent, LEVEL_UNUSUAL, "%s", fault.text);
-    agent->node.restart = (struct node_restart){.stage = RESTART_WANTED, .has_resumed = true};
-    if (agent->node.step == STEP_NONE)
-        begin_step(agent, STEP_STOP);
-    else
-        runtime_hurry(agent->runtime);
+    agent->node.restart.failure[0] = '\0';
+    agent->callbacks.ask(agent, CAUSE_RESTART, WANT_STOP);
 }
 
 /* Returns whether a turn is queued that would only restart the node. A command can install something
@@ -169,48 +143,20 @@ json_t *restart_begin(struct agent *agent, const struct agent_request *request)
                      "the node is being restarted, without a turn", "risks", costs);
 }
 
-bool restart_take_step_end(struct agent *agent, bool ok, const char *text)
+void restart_note_start(struct agent *agent)
 {
-    struct node_restart *restart = &agent->node.restart;
-    agent->node.facts.is_restart = false;
-    if (restart->stage > RESTART_WANTED && !ok)
-        text_fit(restart->failure, sizeof restart->failure, "%s", text);
-    switch (restart->stage) {
-    case RESTART_WANTED:
-        begin_step(agent, STEP_STOP);
-        return true;
-    case RESTART_STOPPING: /* even after a failure, so that hooks undo what others have done */
-        begin_step(agent, STEP_START);
-        return true;
-    case RESTART_STARTING:
-        restart->stage = RESTART_NONE;
-        agent->queries.node_started_ms = zclock_mono();
-        file_remove(agent_dir(agent), NAME);
-        json_decref(upgrade_command(agent, "restart"));
-        return false;
-    case RESTART_NONE:
-        break;
-    }
-    return false;
+    agent->node.restart.height = agent->alarm.latest.height;
+    guard_forget_failure_cause(agent);
 }
 
-void restart_resume(struct agent *agent)
+void restart_note_step_end(struct agent *agent, bool ok, const char *text)
 {
-    char text[1];
-    size_t size;
-    bool is_missing;
-    struct fault ignored;
-    if (agent->node.restart.has_resumed || !agent->runtime)
+    if (!ok)
+        text_fit(agent->node.restart.failure, sizeof agent->node.restart.failure, "%s", text);
+    if (agent->owner.owes_start)
         return;
-    agent->node.restart.has_resumed = true;
-    if (!file_load(agent_dir(agent), NAME, text, sizeof text, &size, &is_missing, &ignored))
-        return;
-    /* A turn or an upgrade that controls the node starts it by itself. */
-    if (agent_node_is_free(agent) && agent_node_is_wanted(agent) &&
-        agent->node.holder != HELD_BY_UPGRADE)
-        begin_step(agent, STEP_START);
-    else
-        file_remove(agent_dir(agent), NAME);
+    agent->queries.node_started_ms = zclock_mono();
+    upgrade_note_restart(agent);
 }
 
 /* Returns the failure of a restart after which the node has had its time in vain, or NULL. A node
@@ -238,7 +184,7 @@ json_t *restart_judge_outcome(const struct agent *agent)
     const struct agent_alarm *alarm = &agent->alarm;
     int64_t started_ms = agent->queries.node_started_ms;
     const char *text = NULL;
-    if (agent->node.restart.stage != RESTART_NONE)
+    if (owner_is_restarting(&agent->owner))
         return NULL;
     if (*agent->node.restart.failure)
         return json_refusal(COMMAND_FAILED, "step", "%s", agent->node.restart.failure);

@@ -2,12 +2,8 @@
  * reboot --now`, and for `stagger reboot` when the node gives the network nothing and the core cannot
  * take the request, as while blocks are read or during an upgrade's halt.
  *
- *     RESTART_WANTED --> RESTART_STOPPING --> RESTART_STARTING --> RESTART_NONE
- *     a START that is in progress is cut short
- *
- * It needs neither the chain nor the journal, and installs nothing. Its START passes the start gate,
- * and ends like any other, so a turn or an upgrade whose START was cut short gets its result. The
- * file `restart` in agent.dir makes the next agent start a node that this one has left stopped. */
+ * It needs neither the chain nor the journal, and installs nothing. The owner of the node runs its
+ * steps (coord/owner.h); this file has its refusals, its costs and its outcome. */
 #ifndef STAGGER_NODE_AGENT_RESTART_H
 #define STAGGER_NODE_AGENT_RESTART_H
 
@@ -25,12 +21,9 @@ void restart_node(struct agent *agent);
 /* Begins the restart that the operator has asked for, and returns the JSON answer with what that costs. */
 json_t *restart_begin(struct agent *agent, const struct agent_request *request);
 
-/* Takes the end of a step. Returns true if the restart continues with its next one, so that no other
- * part must hear of it. */
-bool restart_take_step_end(struct agent *agent, bool ok, const char *text);
-
-/* Starts the node if the previous agent has ended in the middle of a restart. Call it each second. */
-void restart_resume(struct agent *agent);
+/* Take note that the start which a restart owes begins, and that one of its steps has ended. */
+void restart_note_start(struct agent *agent);
+void restart_note_step_end(struct agent *agent, bool ok, const char *text);
 
 /* Returns the JSON answer for a command that waits for the restart, or NULL while there is none. */
 json_t *restart_judge_outcome(const struct agent *agent);

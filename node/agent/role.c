@@ -218,7 +218,7 @@ void agent_role_poll(struct agent *agent)
         return;
     if (can_act_for_key(agent, address)) {
         role->doubt = DOUBT_NONE;
-        if (agent->node.step == STEP_NONE && agent->node.holder == HELD_BY_TURN)
+        if (agent->node.step == STEP_NONE && !agent_is_upgrading(agent))
             promote_to_validator(agent, address);
         return;
     }

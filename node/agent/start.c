@@ -68,7 +68,7 @@ static bool open_journal_and_runtime(struct agent *agent, struct fault *fault)
         guard_adopt_trial(agent, &agent->found.memory);
         facts->attempt = agent->found.memory.attempts + 1;
     }
-    if (is_blank && agent->node.kept[0] && agent->node.holder != HELD_BY_UPGRADE)
+    if (is_blank && agent->node.kept[0] && agent->owner.doing.cause == CAUSE_NONE)
         runtime_destroy(&agent->runtime, false);
     return agent->runtime || agent_runtime_start(agent, fault);
 }

@@ -40,7 +40,7 @@ static void perform(struct agent *agent, const struct coord_effect *effect)
         agent_send(agent, effect);
         return;
     case EFFECT_RUNTIME:
-        agent_runtime_step(agent, effect->step);
+        owner_ask(&agent->owner, CAUSE_TURN, owner_goal_for_step(effect->step));
         return;
     case EFFECT_ASK_SELF:
         agent_ask_self(agent);
@@ -66,7 +66,6 @@ static bool persist(struct agent *agent, const struct coord_effects *effects)
     if (effects->count == 0 || effects->list[0].kind != EFFECT_PERSIST)
         return true;
     journal_append_memory(agent->journal, coord_memory(&agent->core));
-    guard_mark_maintenance(agent);
     return agent_sync(agent) || (agent->core.memory.step == STEP_RESTORE &&
                                  guard_free_reserve(agent) && agent_sync(agent));
 }
@@ -127,9 +126,9 @@ void agent_show_head(struct agent *agent)
 static void follow_requests(struct agent *agent, const struct coord_event *event,
                             const struct coord_memory *before)
 {
-    requests_follow_turn(&agent->requests, event, before, &agent->core.memory,
+    requests_follow_turn(&agent->owner.requests, event, before, &agent->core.memory,
                          agent->runtime ? runtime_target(agent->runtime) : "");
-    agent_save_requests(agent);
+    agent_save_record(agent);
 }
 
 void agent_step(struct agent *agent, struct coord_event *event)
@@ -163,7 +162,7 @@ void agent_step(struct agent *agent, struct coord_event *event)
     agent->turn.stepping = false;
     if (!durable && !agent->core.store_broken)
         agent_event(agent, &(struct coord_event){.kind = EVENT_STORE, .store_works = false});
-    agent_runtime_follow(agent);
+    agent_decide(agent);
     set_pace(agent);
     agent_wake_at(agent, agent->turn.wake, coord_deadline(&agent->core, agent_view(agent)).at);
     agent_changed(agent);

@@ -95,6 +95,9 @@ static json_t *find_failure(const struct agent *agent, const struct request *req
             "the work failed, and the node is back in its previous state; `stagger explain` shows why");
     if (!request->id || request_has_succeeded(request))
         return NULL;
+    if (request->stage == REQUEST_OUTDATED)
+        return failed("called-off",
+                      "this version was not installed: an upgrade has come before its turn");
     if (request->stage == REQUEST_REPLACED)
         return failed(
             "called-off",
@@ -193,7 +196,7 @@ static json_t *news_of(const struct agent *agent, const struct agent_waiter *wai
 /* Its answer, when there is one, or news that has come. */
 static void look(struct agent *agent, struct agent_waiter *waiter, const struct agent_shown *now)
 {
-    const struct request *request = requests_find(&agent->requests, waiter->request.id);
+    const struct request *request = requests_find(&agent->owner.requests, waiter->request.id);
     if (request)
         waiter->request = *request;
     json_t *answer = judge(agent, waiter);

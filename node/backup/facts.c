@@ -10,6 +10,7 @@
 #include "node/backup/folder.h"
 #include "node/backup/outside.h"
 #include "node/backup/tree_compare.h"
+#include "node/home/signing_state.h"
 #include "proto/base/json_file.h"
 
 #define NAME "facts.json"
@@ -67,6 +68,9 @@ bool backup_facts_write(const struct backup *backup, int outside, struct fault *
                   list_outside_paths(backup));
     if (*backup->node.version)
         json_object_set_new(facts, "installed", json_text(backup->node.version));
+    const struct signing_owner owner = signing_owner_read(backup->tree.home);
+    if (*owner.network)
+        json_object_set_new(facts, "network", json_text(owner.network));
     char *text = json_dumps(facts, JSON_COMPACT);
     bool good = text && file_put(outside, NAME, text, strlen(text), true, fault) == FILE_PUT;
     free(text);
@@ -102,6 +106,16 @@ bool backup_facts_are_current(const struct backup *backup, const char *path)
     bool same = strcmp(in_text(facts, "fingerprint"), fingerprint) == 0;
     json_decref(facts);
     return same;
+}
+
+bool backup_facts_are_of_ended_chain(const struct backup *backup, const char *path)
+{
+    const struct signing_owner now = signing_owner_read(backup->tree.home);
+    struct signing_owner then = now;
+    json_t *facts = load_facts(path);
+    snprintf(then.network, sizeof then.network, "%s", in_text(facts, "network"));
+    json_decref(facts);
+    return signing_compare_owners(&then, &now) != OWNER_SAME;
 }
 
 bool backup_facts_find_place(const char *path, struct place_outside *place)

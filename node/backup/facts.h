@@ -3,7 +3,7 @@
  *     data-backup-.../.stagger-outside/facts.json
  *     {"version":1,"height":4711,"node":"signing","fingerprint":"9f0c...","places":{"wasm":"/var/lib/dcl/wasm"}}
  *
- * "installed" is added where the node has no cosmovisor tree, but its driver knows the version. Backups of cosmovisor and of earlier releases have no such file, and nothing is known of them.
+ * "network" identifies the genesis. "installed" is added where the node has no cosmovisor tree, but its driver knows the version. Backups of cosmovisor and of earlier releases have no such file, and nothing is known of them.
  */
 #ifndef STAGGER_NODE_BACKUP_FACTS_H
 #define STAGGER_NODE_BACKUP_FACTS_H
@@ -21,6 +21,9 @@ struct backup_node backup_facts_read(const char *path);
 
 /* Returns whether no file of the node's state has changed since the backup at `path` was made. */
 bool backup_facts_are_current(const struct backup *backup, const char *path);
+
+/* Returns whether the backup at `path` is known to be of a different genesis from the node's. */
+bool backup_facts_are_of_ended_chain(const struct backup *backup, const char *path);
 
 /* Sets the path in `place` to where that part of the node's state, such as db_dir, was when the
  * backup at `path` was made. Returns false if the backup has not recorded that. */

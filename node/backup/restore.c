@@ -16,6 +16,7 @@
 #include "node/base/disk.h"
 #include "node/base/file.h"
 #include "node/base/marked.h"
+#include "node/backup/facts.h"
 #include "node/backup/folder.h"
 #include "node/backup/outside.h"
 #include "node/backup/reserve.h"
@@ -283,6 +284,12 @@ static bool select_backup(struct restore_plan *plan, struct fault *fault)
                          "%s is a backup of a different node, whose data are %.150s; --force "
                          "restores it all the same",
                          request->name, *mark.data ? mark.data : "another user's");
+    if (!request->is_forced && !request->is_rollback &&
+        backup_facts_are_of_ended_chain(backup, plan->source))
+        return fault_set(fault,
+                         "%s is of a chain that has ended, and the node has a new genesis since: "
+                         "sync the node, or take a snapshot; --force restores it all the same",
+                         request->name);
     snprintf(plan->result->version, sizeof plan->result->version, "%s",
              backup->plain ? "" : mark.label);
     return true;

@@ -383,7 +383,8 @@ static const struct command_option options[] = {
     {"settings", NULL,
      "restore config/*.toml too, except for the signer, halt-height and mempool size",
      .at = offsetof(struct wishes, settings), .only = FOR_RESTORE},
-    {"force", NULL, "restore even a backup of a different node, or one that lacks a database",
+    {"force", NULL,
+     "restore even a backup of a different node or chain, or one that lacks a database",
      .at = offsetof(struct wishes, force), .only = FOR_RESTORE},
     {0}};
 

@@ -19,8 +19,8 @@ struct wishes {
 /* --- words --- */
 
 static const char *const event_names[EVENT_KIND_COUNT] = {
-    "start",    "block", "included", "refused", "self", "node",   "runtime",
-    "operator", "plan",  "peers",    "store",   "time", "permit", "withdrawn",
+    "start", "block", "included", "refused", "self",   "node",      "runtime",  "operator",
+    "plan",  "peers", "store",    "time",    "permit", "withdrawn", "upgraded",
 };
 static const char *const effect_names[] = {
     "persist", "send", "runtime", "ask-self", "ask-node", "announce", "say",

@@ -81,7 +81,8 @@ static void print_unready_validators(FILE *out, const json_t *upgrade)
 static void print_ready_power(FILE *out, const json_t *upgrade)
 {
     const json_t *power = json_object_get(upgrade, "power");
-    int64_t needed = in_number(power, "needed"), spare = in_number(power, "agents") - needed;
+    int64_t needed = in_number(power, "needed"), bound = in_number(power, "remote_signers");
+    int64_t spare = in_number(power, "agents") - bound - needed;
     print_labeled_line(out, "network",
                        "%" PRId64 " of %" PRId64 " voting power is ready, %" PRId64 " is needed",
                        in_number(power, "ready"), in_number(power, "total"), needed);
@@ -91,6 +92,12 @@ static void print_ready_power(FILE *out, const json_t *upgrade)
             "this node cannot return to the old version by itself: a remote signer "
             "(priv_validator_laddr) knows what it signed last, so do it by hand; if the chain gets "
             "a new id, the signer's settings need it too");
+    else if (spare < 0 && bound > 0)
+        print_labeled_line(
+            out, "fallback",
+            "if the upgrade fails, the network cannot return to the old version by itself: validators with %" PRId64
+            " voting power have a remote signer, and must return by hand",
+            bound);
     else if (spare < 0)
         print_labeled_line(
             out, "fallback",

@@ -13,7 +13,7 @@
 static bool installs_version(const struct agent *agent)
 {
     if (!agent->runtime || agent->core.memory.errand != ERRAND_REBOOT ||
-        agent->node.holder == HELD_BY_UPGRADE)
+        agent_upgrade_has_node(agent))
         return false;
     const char *target = runtime_target(agent->runtime);
     return *target && !(guard_is_on_trial(agent) && agent->guard.trial.record.wants_return);
@@ -172,7 +172,7 @@ void group_begin_stop(struct agent *agent, bool overrules)
 static bool is_stop_called_off(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
-    return agent->node.holder != HELD_BY_UPGRADE &&
+    return !agent_upgrade_has_node(agent) &&
            (m->errand == ERRAND_NONE || m->state != COORD_OFFLINE);
 }
 
@@ -183,7 +183,7 @@ static bool is_needed_by_chain(const struct agent *agent)
 {
     bool is_stalled = agent->core.node.known && agent->core.node.halted;
     return group_get_paused_wait_ms(agent) > 0 && agent_is_ready(agent) && agent_in_set(agent) &&
-           (agent->node.holder == HELD_BY_UPGRADE || !is_stalled);
+           (agent_upgrade_has_node(agent) || !is_stalled);
 }
 
 /* Returns whether the node has not answered in time, at its own address or at that of the group. */

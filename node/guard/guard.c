@@ -36,7 +36,6 @@ void guard_poll(struct agent *agent)
         !agent->guard.progress.answers && agent->guard.cause.line.kind == FAILURE_NONE;
     guard_poll_signing_state(agent, false);
     guard_poll_key(agent);
-    guard_mark_maintenance(agent);
     guard_poll_budget(agent);
     guard_poll_trial(agent);
 }

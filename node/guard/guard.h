@@ -9,7 +9,7 @@
  *     key.c       does the key sign elsewhere?       --+
  *
  * Its state is agent->guard (node/state/guard_state.h), and its files in agent.dir are
- * trial.json, signing-state.json, key.json, maintenance.json and failure.json. */
+ * trial.json, signing-state.json, key.json and failure.json. */
 #ifndef STAGGER_NODE_GUARD_GUARD_H
 #define STAGGER_NODE_GUARD_GUARD_H
 
@@ -158,10 +158,8 @@ void guard_release_key(struct agent *agent);
 
 /* --- maintenance.c --- */
 
-/* Creates or removes maintenance.json, as the core's state requires. */
-void guard_mark_maintenance(struct agent *agent);
-/* Continues the maintenance in maintenance.json if the journal that was just opened is damaged: it
- * changes agent->found, and writes the new journal. */
+/* Continues the maintenance and the hold of owner.json if the journal that was just opened is damaged
+ * or new after a fork: it changes agent->found, and writes that journal. */
 void guard_recover_maintenance(struct agent *agent);
 
 /* --- start.c: the agent's part of each start, for struct runtime_config --- */
@@ -237,6 +235,9 @@ void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok);
  * journal. */
 void guard_adopt_trial(struct agent *agent, const struct coord_memory *memory);
 
+/* Returns whether a version is on trial that has not worked yet, in place of one that the agent can name. */
+bool guard_is_new_version_silent(const struct agent *agent);
+
 /* Ends the trial without a verdict, since an upgrade replaces its version. */
 void guard_drop_trial(struct agent *agent);
 /* Records that an upgrade installs its version at a height. Nothing is rolled back from then on,
@@ -271,7 +272,7 @@ bool guard_has_version_failed(const struct agent *agent, const char *version);
  * says nothing about a version on trial. */
 static inline bool guard_is_at_upgrade(const struct agent *agent)
 {
-    return agent->node.holder != HELD_BY_TURN ||
+    return agent_is_upgrading(agent) ||
            (agent->follow.halted && settings_chain(agent->settings)->plans_have_time);
 }
 

@@ -344,7 +344,7 @@ static int64_t measure_doubt_ms(const struct agent *agent, const struct key_sigh
 {
     const struct guard_key *key = &agent->guard.key;
     int64_t now_ms = zclock_mono();
-    if (agent->node.holder != HELD_BY_TURN)
+    if (agent_is_upgrading(agent))
         return -1;
     if (!key->has_seen_node_run && now_ms - key->opened_ms < KEY_FIRST_WAIT_MS)
         return now_ms - key->opened_ms;

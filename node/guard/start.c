@@ -124,9 +124,10 @@ void guard_add_start_facts(void *owner, struct start_facts *facts)
     facts->signing = guard_gather_signing_facts(agent);
     if (agent->guard.key.scan)
         guard_add_key_facts(agent, facts);
+    facts->is_in_maintenance =
+        agent_is_in_maintenance(agent) && !(agent->life.suspended && agent->owner.is_lent);
     if (agent->life.suspended)
         return; /* the rules of coord/UPGRADE.md decide the rest */
-    facts->is_in_maintenance = agent_is_in_maintenance(agent);
     facts->is_change_unfinished |= is_given_up && agent->node.carried_step != STEP_RESTORE;
     facts->is_too_early = agent->node.step != STEP_NONE && delay_start_if_too_early(agent);
 }

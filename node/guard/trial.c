@@ -121,7 +121,10 @@ void guard_drop_trial(struct agent *agent)
 
 void guard_note_switch(struct agent *agent)
 {
-    agent->guard.trial.record.has_switched = true;
+    struct trial_record *record = &agent->guard.trial.record;
+    if (record->has_switched && record->stage == TRIAL_NONE)
+        return;
+    record->has_switched = true;
     set_trial_stage(agent, TRIAL_NONE);
 }
 
@@ -217,16 +220,27 @@ static void begin_rollback(struct agent *agent)
     set_trial_stage(agent, TRIAL_RETURNING);
 }
 
+static bool does_version_work(const struct agent *agent)
+{
+    return agent_is_follower(agent) ? agent->guard.trial.evidence.period.ms != 0
+                                    : agent->guard.trial.record.has_signed_last;
+}
+
+bool guard_is_new_version_silent(const struct agent *agent)
+{
+    const char *previous = runtime_previous(agent->runtime);
+    return guard_is_on_trial(agent) && !does_version_work(agent) && *previous &&
+           strcmp(previous, runtime_installed(agent->runtime)) != 0;
+}
+
 /* Returns whether the turn replaces a version on trial that does not sign, and only the operator's
  * commands know the names of versions. The target can then be the previous version, which must get
  * its own data. In a halted chain no one signs, and an older WAL would do harm. */
 static bool is_replacing_silent_version(const struct agent *agent)
 {
-    bool works = agent_is_follower(agent) ? agent->guard.trial.evidence.period.ms != 0
-                                          : agent->guard.trial.record.has_signed_last;
-    return is_target_third_version(agent) && !*runtime_previous(agent->runtime) && !works &&
-           runtime_has_backup(agent->runtime) && !has_reached_upgrade(agent) &&
-           guard_judge_chain(agent) != VERDICT_CHAIN_HALTED;
+    return is_target_third_version(agent) && !*runtime_previous(agent->runtime) &&
+           !does_version_work(agent) && runtime_has_backup(agent->runtime) &&
+           !has_reached_upgrade(agent) && guard_judge_chain(agent) != VERDICT_CHAIN_HALTED;
 }
 
 /* Records that a version is being installed, as the start of its trial or as a rollback. Returns
@@ -400,10 +414,19 @@ static void update_trial_from_turn(struct agent *agent)
     }
 }
 
+/* Begins a new era once the chain has reached an upgrade's height, whoever installs that upgrade. */
+static void enter_era_if_reached(struct agent *agent)
+{
+    if (has_reached_upgrade(agent) && !settings_chain(agent->settings)->plans_have_time)
+        requests_enter_era(&agent->owner.requests, agent->guard.trial.record.last_height);
+}
+
 void guard_poll_trial(struct agent *agent)
 {
     struct guard_trial *trial = &agent->guard.trial;
+    enter_era_if_reached(agent); /* a node that is beyond that height makes the record forget it */
     track_upgrade_height(agent);
+    enter_era_if_reached(agent);
     if (agent->turn.started)
         update_trial_from_turn(agent);
     if (trial->is_unsaved && zclock_mono() - trial->saved_ms >= SAVE_MS)

@@ -149,7 +149,7 @@ bool place_outside(const char *home, const char *data, unsigned index, struct pl
     return resolve_from_home(home, path, out->path) && !place_is_within(out->path, data);
 }
 
-/* Returns whether a path exists or would be created within the home. Any other missing path might be on a disk that is not mounted. */
+/* Returns whether a path exists or would be created within the home or its data, which can be a link. Any other missing path might be on a disk that is not mounted. */
 static bool is_reachable(const char *home, const char *path)
 {
     char above[PLACE_MAX], real[PATH_MAX], root[PATH_MAX];
@@ -159,7 +159,8 @@ static bool is_reachable(const char *home, const char *path)
     for (char *slash; (slash = strrchr(above, '/')) != NULL;) {
         *slash = '\0';
         if (resolve_from_home(home, *above ? above : "/", real))
-            return realpath(home, root) && place_is_within(real, root);
+            return (realpath(home, root) && place_is_within(real, root)) ||
+                   (resolve_from_home(home, "data", root) && place_is_within(real, root));
     }
     return true;
 }
@@ -291,18 +292,23 @@ uint64_t place_signed_height(const char *home)
     return known ? height : 0;
 }
 
-/* Returns whether the signing state is HOME/data/priv_validator_state.json. HOME/data can be a link, or missing for a moment. */
+bool place_is_usual_path(const char *home, const char *path, const char *folder, const char *name)
+{
+    char above[PLACE_MAX], usual[PLACE_MAX], real[PATH_MAX], real_usual[PATH_MAX];
+    const char *slash = strrchr(path, '/');
+    if (!slash || strcmp(slash + 1, name) != 0)
+        return false;
+    snprintf(above, sizeof above, "%.*s", (int)(slash - path), path);
+    snprintf(usual, sizeof usual, "%s/%s", home, folder);
+    return strcmp(above, usual) == 0 ||
+           (realpath(above, real) && realpath(usual, real_usual) && strcmp(real, real_usual) == 0);
+}
+
 static bool has_default_state_path(const char *home)
 {
-    char path[PLACE_MAX], usual[PLACE_MAX], folder[PATH_MAX], data[PATH_MAX];
+    char path[PLACE_MAX];
     place_signed(home, path);
-    char *name = strrchr(path, '/');
-    if (!name || strcmp(name + 1, PLACE_STATE) != 0)
-        return false;
-    *name = '\0';
-    snprintf(usual, sizeof usual, "%s/data", home);
-    return strcmp(path, usual) == 0 ||
-           (realpath(path, folder) && realpath(usual, data) && strcmp(folder, data) == 0);
+    return place_is_usual_path(home, path, "data", PLACE_STATE);
 }
 
 bool place_check_signing_state_path(const char *home, struct fault *fault)

@@ -94,6 +94,9 @@ bool place_signs_remotely(const char *home);
 /* Writes the path of the validator's key file (priv_validator_key_file), as the node finds it. */
 void place_find_key_file(const char *home, char path[PLACE_MAX]);
 
+/* Returns whether `path` is HOME/FOLDER/NAME. The folder can be a link, or missing for a moment. */
+bool place_is_usual_path(const char *home, const char *path, const char *folder, const char *name);
+
 /* Writes the path of the genesis (genesis_file), as the node finds it. */
 void place_find_genesis_file(const char *home, char path[PLACE_MAX]);
 

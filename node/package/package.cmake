@@ -66,6 +66,7 @@ set(pages
     README.md
     coord/UPGRADE.md
     coord/GROUP.md
+    coord/HOST.md
     coord/OPEN.md
     coord/PROTOCOL.md
     coord/README.md

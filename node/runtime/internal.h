@@ -44,6 +44,7 @@ struct runtime {
     struct runtime_job job;
     bool begun;         /* a step has started the node, and none has touched it since; */
     bool again;         /* the present one is to start it once more */
+    bool has_started;   /* the gate has let this step start the node */
     bool is_unrestored; /* the operator's restore command has failed in this step */
     int64_t refused_ms; /* since when it waits for another node to leave the data; 0: it does not */
     bool ended_ok;

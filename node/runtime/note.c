@@ -60,6 +60,19 @@ bool runtime_aim(struct runtime *runtime, const char *target, struct fault *faul
     return true;
 }
 
+bool runtime_forget_way_back(struct runtime *runtime, struct fault *fault)
+{
+    return runtime_aim(runtime, runtime->target, fault);
+}
+
+const char *runtime_way_back(const struct runtime *runtime)
+{
+    const char *id = strrchr(runtime->previous, '@'); /* an image is noted as NAME@ID */
+    if (!*runtime->previous)
+        return runtime_version(runtime);
+    return id && runtime->driver->takes_image ? id + 1 : runtime->previous;
+}
+
 bool runtime_aim_instead(struct runtime *runtime, const char *target, struct fault *fault)
 {
     return set_target(runtime, target, runtime->previous, runtime->word, fault);

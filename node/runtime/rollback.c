@@ -368,12 +368,14 @@ static void append_to_summary(struct rollback *rollback, const char *prefix, con
 }
 
 /* Returns whether the present step installs a different version, before which settings or data must
- * be backed up. That excludes a rollback, steps of runtime_upgrade(), and RUNTIME_BACKUP_NONE. */
+ * be backed up. That excludes a rollback and RUNTIME_BACKUP_NONE. An attempt keeps the data itself. */
 static bool must_back_up(const struct rollback *rollback)
 {
     const struct runtime_job *job = rollback->job;
     bool keeps_settings = get_home(rollback) && !rollback->config->facts->at_height;
-    return job->step == STEP_REINIT && !job->upgrade && !rollback->returns &&
+    if (job->upgrade)
+        return job->step == STEP_REINIT && !job->back && get_home(rollback);
+    return job->step == STEP_REINIT && !rollback->returns &&
            rollback->config->facts->backup != RUNTIME_BACKUP_NONE &&
            changes_version(rollback, job->target) &&
            (keeps_settings || are_backups_wanted(rollback));
@@ -413,7 +415,8 @@ static void back_up_then_continue(struct rollback *rollback)
     }
     config.progress = on_progress;
     config.agent_dir = rollback->config->dir;
-    config.saved_settings = facts->at_height ? NULL : rollback->saved_settings;
+    config.saved_settings =
+        facts->at_height && !rollback->job->upgrade ? NULL : rollback->saved_settings;
     config.node = (struct backup_node){.height = facts->shown, .health = facts->health};
     if (rollback->driver->takes_image &&
         !facts->is_given_up) /* or the data are its predecessor's */
@@ -421,7 +424,8 @@ static void back_up_then_continue(struct rollback *rollback)
                  runtime_version(rollback->runtime));
     config.precedes_patch = true;
     rollback->is_copying = true;
-    rollback->has_noted = !*rollback->name && are_backups_wanted(rollback);
+    rollback->has_noted =
+        !*rollback->name && !rollback->job->upgrade && are_backups_wanted(rollback);
     if (rollback->has_noted) {
         early_backup_take_name(&rollback->ahead, rollback->last, name);
         memcpy(rollback->last, name, sizeof name);
@@ -452,7 +456,9 @@ static bool must_restore(const struct rollback *rollback)
 {
     const struct runtime_job *job = rollback->job;
     bool replaces_failed = job->step == STEP_REINIT && rollback->config->facts->is_given_up;
-    if (job->upgrade || !(rollback->returns || replaces_failed))
+    if (job->upgrade)
+        return job->step == STEP_REINIT && job->back && has_saved_settings(rollback);
+    if (!(rollback->returns || replaces_failed))
         return false;
     return *rollback->name || has_saved_settings(rollback) ||
            (*job->previous && rollback_is_patched(rollback));
@@ -495,7 +501,8 @@ static void restore_then_continue(struct rollback *rollback)
         config.saved_settings = rollback->saved_settings;
     config.version =
         rollback->returns && rollback->driver->keeps_tree && *job->previous ? job->previous : NULL;
-    config.is_only_if_changed = *job->previous && !runtime_leads_back(rollback->runtime);
+    config.is_only_if_changed =
+        !job->upgrade && *job->previous && !runtime_leads_back(rollback->runtime);
     if (!backup_run(&rollback->run, &config, BACKUP_RESTORE, rollback->name, &fault))
         on_restored(rollback, false, fault.text);
 }
@@ -525,7 +532,9 @@ void rollback_step(struct rollback *rollback, void *driver, const struct runtime
     rollback->signer = (struct signer_watch){.has_started = false};
     if (job->step == STEP_START && rollback->signer_tick)
         wake_set(rollback->signer_tick, SIGNER_MS);
-    if (job->step == STEP_STOP && !rollback->config->facts->trial &&
+    if (job->upgrade && *rollback->name) /* its data are from before the halt */
+        (void)save_backup_name(rollback, "");
+    if (job->step == STEP_STOP && !job->upgrade && !rollback->config->facts->trial &&
         !rollback->config->facts->is_restart &&
         rollback->config->facts->backup != RUNTIME_BACKUP_SAME)
         rollback_forget(rollback);

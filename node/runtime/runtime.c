@@ -144,8 +144,9 @@ static enum start_answer ask_start_gate(struct runtime *runtime, struct fault *w
     return start_gate_ask(runtime, &runtime->config, known, why);
 }
 
-static void announce_start(const struct runtime *runtime)
+static void announce_start(struct runtime *runtime)
 {
+    runtime->has_started = true;
     if (runtime->config.note_start)
         runtime->config.note_start(runtime->config.owner);
 }
@@ -232,7 +233,7 @@ static void job_begin(struct runtime *runtime, const struct runtime_job *job)
     runtime->job = *job;
     runtime->again =
         runtime->begun && step == STEP_START && (health == RUNTIME_UP || health == RUNTIME_UNKNOWN);
-    runtime->begun = runtime->is_unrestored = false;
+    runtime->begun = runtime->is_unrestored = runtime->has_started = false;
     runtime->refused_ms = 0;
     if (step_note(runtime))
         step_when_due(runtime);
@@ -261,9 +262,21 @@ void runtime_stop_at_once(struct runtime *runtime)
                                              .is_urgent = true});
 }
 
+bool runtime_is_starting(const struct runtime *runtime)
+{
+    bool has_restored = runtime->has_started || runtime->phase == PHASE_GATE;
+    return runtime->phase != PHASE_IDLE && starts(runtime->job.step) &&
+           (runtime->job.step == STEP_START || has_restored);
+}
+
+bool runtime_waits_at_gate(const struct runtime *runtime)
+{
+    return runtime->phase == PHASE_EARLY || runtime->phase == PHASE_GATE;
+}
+
 void runtime_ask_gate_again(struct runtime *runtime)
 {
-    if (runtime->phase == PHASE_EARLY || runtime->phase == PHASE_GATE)
+    if (runtime_waits_at_gate(runtime))
         wake_set(runtime->wake, 0);
 }
 
@@ -533,7 +546,7 @@ void runtime_closed(struct runtime *runtime, const char *why)
 
 void runtime_hurry(struct runtime *runtime)
 {
-    if (runtime->phase == PHASE_EARLY || runtime->phase == PHASE_GATE)
+    if (runtime_waits_at_gate(runtime))
         step_end(runtime, false, "the step was cancelled while it was waiting");
     if (runtime->rollback)
         rollback_hurry(runtime->rollback);

@@ -192,6 +192,16 @@ void runtime_step(struct runtime *runtime, enum coord_step_kind step);
 /* Carries out the step STOP without hooks.pre_stop and without config.stays_ms(), since the node must not sign. */
 void runtime_stop_at_once(struct runtime *runtime);
 
+/* Forgets the previous version, with its settings and the name of its backup. The target stays. */
+MUST_CHECK bool runtime_forget_way_back(struct runtime *runtime, struct fault *fault);
+/* Returns the previous version, or else the present one, as runtime_upgrade() takes it. */
+const char *runtime_way_back(const struct runtime *runtime);
+
+/* Returns whether the step in progress starts the node, and has nothing else left to change. */
+bool runtime_is_starting(const struct runtime *runtime);
+/* Returns whether the step in progress waits for the start gate, or for the host's lock. */
+bool runtime_waits_at_gate(const struct runtime *runtime);
+
 /* Has a step that waits for the start gate ask it now. */
 void runtime_ask_gate_again(struct runtime *runtime);
 

@@ -171,8 +171,7 @@ struct guard_state {
     struct guard_signing signing;
     struct guard_key key;
     struct guard_trial trial;
-    bool has_maintenance_mark; /* in agent.dir */
-    enum start_answer answer;  /* to the latest question whether the node can start */
+    enum start_answer answer; /* to the latest question whether the node can start */
 };
 
 #endif

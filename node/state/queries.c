@@ -91,18 +91,30 @@ bool agent_is_idle(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     return (m->state == COORD_IDLE || m->state == COORD_DONE) && m->errand == ERRAND_NONE &&
-           m->later_ms == 0 && m->step == STEP_NONE && agent->node.restart.stage == RESTART_NONE;
+           m->later_ms == 0 && m->step == STEP_NONE && !owner_is_restarting(&agent->owner);
+}
+
+bool agent_upgrade_has_node(const struct agent *agent)
+{
+    enum owner_cause cause = agent->owner.doing.cause;
+    return agent->life.suspended || cause == CAUSE_HEIGHT || cause == CAUSE_SETTING;
+}
+
+bool agent_is_upgrading(const struct agent *agent)
+{
+    return agent_upgrade_has_node(agent) || agent->node.awaits_upgrade;
 }
 
 bool agent_is_in_upgrade(const struct agent *agent)
 {
-    return agent->node.holder != HELD_BY_TURN || agent->follow.halted;
+    return agent_is_upgrading(agent) || agent->follow.halted;
 }
 
 bool agent_node_is_free(const struct agent *agent)
 {
-    return agent->runtime && agent->node.step == STEP_NONE && agent->node.waits == STEP_NONE &&
-           !agent->life.suspended && !agent_is_in_maintenance(agent) &&
+    return agent->runtime && agent->owner.doing.cause == CAUSE_NONE &&
+           agent->owner.wanted[CAUSE_TURN] == WANT_NOTHING && !agent->life.suspended &&
+           !agent_is_in_maintenance(agent) &&
            (!agent->turn.started || agent_node_is_wanted(agent) || agent_turn_cannot_start(agent));
 }
 

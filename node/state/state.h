@@ -4,8 +4,8 @@
  *     role      whether the node should validate        agent/role.c
  *     follow    blocks into the view and the journal    agent/blocks.c, agent/blind.c
  *     turn      the core, and its transactions          agent/step.c, agent/send.c
- *     requests  who wants a restart, and its outcome    state/requests.c
- *     node      the node, and who controls it           agent/runtime.c
+ *     owner     the requests, and the node's next step  agent/owner.c, state/record.c
+ *     node      what the driver does and sees           agent/runtime.c
  *     guard     what keeps the validator safe           guard/guard.h
  *     witnesses what others report of the chain         guard/witness.h
  *     alarm     the evidence that the node works        status/alarm.h
@@ -16,7 +16,7 @@
  *     log       the log, the clock                      state/log.c
  *
  * Each part writes only its own state. The exception is the upgrade, which sets follow.halted
- * and node.holder so that the other parts need not know the reason. Any part can read any state.
+ * and node.awaits_upgrade so that the other parts need not know the reason. Any part can read any state.
  * state/queries.c answers the questions that several parts have, and the functions that all can
  * call are at the end of this file. Calls go downward from agent.c, which runs each part. A part
  * calls upward only through `callbacks`. */
@@ -24,7 +24,7 @@
 #define STAGGER_NODE_STATE_STATE_H
 
 #include "coord/change.h"
-#include "coord/request.h"
+#include "coord/owner.h"
 #include "node/base/identity.h"
 #include "node/base/wake.h"
 #include "node/chain/chain.h"
@@ -130,6 +130,10 @@ struct agent_turn {
     int64_t asked_ms;             /* zclock_mono() of the operator's latest request for work */
     int64_t obeyed_ms;            /* the same of the latest one that was not refused */
     char until_boot[BOOT_ID_MAX]; /* the boot id whose end finishes the pause; "": none */
+    struct {                      /* as owner.json has them, for a journal that is lost or left */
+        bool is_in_maintenance, is_held;
+        int64_t expected_ms;
+    } kept;
 };
 
 /* The transaction that is in flight. */
@@ -161,26 +165,18 @@ struct agent_queries {
 
 /* --- the node --- */
 
-/* Which part controls the node. Only that part starts, stops or changes it. */
-enum node_holder {
-    HELD_BY_TURN,     /* the core, or the operator in a pause; it runs between turns */
-    HELD_FOR_UPGRADE, /* an upgrade's binary has failed here, and is retried soon */
-    HELD_BY_UPGRADE,  /* an upgrade's steps are in progress */
-};
-
-enum restart_stage { RESTART_NONE, RESTART_WANTED, RESTART_STOPPING, RESTART_STARTING };
-
 /* The latest restart without a turn (agent/restart.h). */
 struct node_restart {
-    enum restart_stage stage;
     uint64_t height;                /* the latest block before its START */
     char failure[RUNTIME_TEXT_MAX]; /* of one of its steps; "": none */
-    bool has_resumed;               /* what the previous agent has left is dealt with */
 };
 
 struct agent_node {
-    enum node_holder holder;
+    struct wake *decision; /* for agent_decide() */
     struct node_restart restart;
+    bool awaits_upgrade; /* one at a height is due, has failed here, or has not succeeded yet */
+    char era_version[RUNTIME_TARGET_MAX]; /* seen working since the latest upgrade; "": not known */
+    uint32_t saved_flags;                 /* of owner.json */
     struct runtime_facts facts;
     char kept[RUNTIME_KEPT_MAX], text[RUNTIME_TEXT_MAX];
     char failure[RUNTIME_TEXT_MAX]; /* of the latest failed step, for the gossip record */
@@ -189,7 +185,6 @@ struct agent_node {
     int percent;
     enum coord_step_kind step;         /* the step in progress */
     int64_t step_ms;                   /* zclock_mono() since when */
-    enum coord_step_kind waits;        /* a turn's step that waits for an upgrade to end */
     uint64_t falls;                    /* runtime_falls() as last reported to the core */
     bool answered;                     /* at the latest check */
     enum coord_step_kind carried_step; /* what the runtime does for `step`: guard_begin_step() */
@@ -257,17 +252,6 @@ struct agent_life {
     char notified[200]; /* the latest STATUS= */
 };
 
-/* A step that an upgrade requests for the node. */
-struct node_step {
-    enum coord_step_kind kind;
-    const char *version; /* to install, or to run after the step */
-    bool plain;          /* it is known to have no command `pre-upgrade` */
-    bool back;           /* it is the previous version */
-    const char *plan;    /* the name of the upgrade at a height; NULL for any other */
-    enum runtime_backup backup;
-    bool obeys_group; /* the chain has not halted for it */
-};
-
 /* The callbacks into the upper layer, set by agent.c. One that returns false with a fault could not
  * start its work. */
 struct agent_callbacks {
@@ -278,8 +262,10 @@ struct agent_callbacks {
     /* Returns whether this stagger command would be accepted if it were run now. */
     bool (*accepts)(const struct agent *agent, const struct shell_line *command);
 
-    /* Starts a step of an upgrade on the node. upgrade_on_step_ended() reports its result. */
-    bool (*node)(struct agent *agent, const struct node_step *step, struct fault *fault);
+    /* Tells the owner of the node what a part wants of it (coord/owner.h). */
+    void (*ask)(struct agent *agent, enum owner_cause cause, enum owner_goal goal);
+    /* Ends the owner's step in progress, if the driver has no part in it. */
+    void (*ended)(struct agent *agent, bool ok, const char *text);
     /* Requests a turn that installs this version, or with "" only restarts the node. */
     bool (*turn)(struct agent *agent, enum request_owner owner, const char *version,
                  struct fault *fault);
@@ -312,7 +298,7 @@ struct agent {
     struct charter charter;
     struct coord core;
     struct agent_turn turn;
-    struct requests requests;
+    struct owner_record owner;
     struct agent_send send;
     struct alerts *alerts; /* notify/alerts.h; NULL: none are watched */
 
@@ -424,7 +410,11 @@ bool agent_is_in_maintenance(const struct agent *agent);
 bool agent_turn_cannot_start(const struct agent *agent);
 /* Returns whether nothing is requested or in progress: no turn, maintenance or restart. */
 bool agent_is_idle(const struct agent *agent);
-/* Returns whether an upgrade has the node, or the chain has halted for one. */
+/* Returns whether an upgrade is stopping, changing or starting the node, or an attempt has it. */
+bool agent_upgrade_has_node(const struct agent *agent);
+/* Returns whether that is so, or the node has not finished an upgrade at a height yet. */
+bool agent_is_upgrading(const struct agent *agent);
+/* Returns whether either is so, or the chain has halted for an upgrade. */
 bool agent_is_in_upgrade(const struct agent *agent);
 /* Returns whether an upgrade can work on the node now: it should be running, and no step or
  * maintenance is in progress or waits. */
@@ -465,12 +455,14 @@ bool agent_may_idle(const struct agent *agent);
  * blocks, that follows from the kind of chain and the node's config.toml. */
 int64_t agent_get_idle_gap_ms(const struct agent *agent);
 
-/* --- requests.c --- */
+/* --- record.c --- */
 
-/* Reads requests.json. What is missing or damaged there is left out. */
-void agent_load_requests(struct agent *agent);
-/* Writes requests.json if the requests have changed. After a failure the next call tries again. */
-void agent_save_requests(struct agent *agent);
+/* Reads owner.json. What is missing or damaged there is left out. */
+void agent_load_record(struct agent *agent);
+/* Writes owner.json if it has changed. After a failure the next call tries again. */
+void agent_save_record(struct agent *agent);
+/* Notes that the node has passed the latest upgrade with this version, and saves the record. */
+void agent_record_era_version(struct agent *agent, const char *version);
 /* Adds a request that the core or an upgrade has taken, saves it, and returns its id. */
 uint64_t agent_accept_request(struct agent *agent, enum request_owner owner, enum request_kind kind,
                               const char *version, bool needs_turn);

@@ -85,11 +85,6 @@ static void end_excuse(const struct agent *agent, struct excuse_start *start, co
 
 /* --- an upgrade --- */
 
-static bool is_upgrading(const struct agent *agent)
-{
-    return agent->follow.halted || agent->life.suspended || agent->node.holder != HELD_BY_TURN;
-}
-
 /* Returns whether anyone is seen to have blocks from after the upgrade's halt. */
 static bool is_upgrade_past(const struct agent *agent, const struct halt_progress *halt)
 {
@@ -139,12 +134,12 @@ static void watch_migration(struct agent *agent)
 static void add_upgrade_facts(struct agent *agent, struct alarm_facts *facts)
 {
     struct agent_alarm *alarm = &agent->alarm;
-    if (!is_upgrading(agent)) {
+    if (!agent_is_in_upgrade(agent)) {
         facts->step_ms = track_duration_ms(&alarm->step_ms, false);
         return;
     }
     const struct halt_progress halt = status_get_halt_progress(agent);
-    bool is_switching = agent->node.holder == HELD_BY_UPGRADE && !agent->life.suspended &&
+    bool is_switching = agent_upgrade_has_node(agent) && !agent->life.suspended &&
                         agent->node.step != STEP_NONE && !agent->node.fails;
     uint64_t mark = (uint64_t)agent->node.step << 8 | (uint8_t)agent->node.percent;
     mark |= (uint64_t)halt.stage << 16;

@@ -163,7 +163,7 @@ static struct agent_reason explain_core_refusal(const struct agent *agent, enum 
  * or a chain that has stopped. */
 static struct agent_reason explain_no_blocks(const struct agent *agent)
 {
-    bool ours = agent->node.holder == HELD_FOR_UPGRADE || agent->node.holder == HELD_BY_UPGRADE;
+    bool ours = agent_is_upgrading(agent);
     if (ours && agent->core.node.catching_up) /* the others may have gone on */
         return reason_format("upgrade", true, "this node has not finished its upgrade yet");
     if (agent->follow.halted)
@@ -264,7 +264,7 @@ static struct agent_reason explain_step_delay(const struct agent *agent)
         return reason_format("step", true, "%s the node has failed%s%.200s%s", steps[step],
                              *node->failure ? ": " : "", node->failure,
                              format_retry_time(agent->core.again, again));
-    if (node->waits != STEP_NONE && node->holder == HELD_BY_UPGRADE)
+    if (agent->owner.wanted[CAUSE_TURN] != WANT_NOTHING && agent_upgrade_has_node(agent))
         return reason_format("upgrade", true,
                              "an upgrade is using the node; the turn continues after the upgrade");
     if (node->early_blocks > 0)

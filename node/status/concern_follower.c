@@ -118,7 +118,7 @@ void concerns_check_follower(const struct agent *agent, struct concerns *all)
     concern_mark_known(all, MESSAGE_SIGNING, true);
     if (!agent->turn.started || agent->life.suspended)
         return;
-    bool is_upgrading = agent->follow.halted || agent->node.holder != HELD_BY_TURN;
+    bool is_upgrading = agent_is_in_upgrade(agent);
     check_follower_role(agent, all);
     if (is_upgrading || is_node_reported_down(all))
         return;

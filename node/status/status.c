@@ -81,7 +81,7 @@ static const char *describe_state(const struct agent *agent, const struct valida
     bool out = status->set == SET_OUT;
     if (guard_signs_elsewhere(agent))
         return "its node is not started, since its key has signed elsewhere";
-    if (agent->node.restart.stage != RESTART_NONE)
+    if (owner_is_restarting(&agent->owner))
         return "its node is being restarted, without a turn";
     if (agent->life.suspended)
         return "taking the node through an upgrade";
@@ -130,9 +130,8 @@ static void find_queue_position(const struct agent *agent, struct validator_stat
 static const char *find_pending_target(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
-    bool open =
-        agent->turn.started && (m->errand == ERRAND_REBOOT || m->later_ms > 0 ||
-                                m->step != STEP_NONE || agent->node.holder == HELD_BY_UPGRADE);
+    bool open = agent->turn.started && (m->errand == ERRAND_REBOOT || m->later_ms > 0 ||
+                                        m->step != STEP_NONE || agent_upgrade_has_node(agent));
     if (!agent->runtime || !open || m->step == STEP_RESTORE)
         return "";
     const char *target = runtime_target(agent->runtime);

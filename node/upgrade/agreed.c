@@ -235,7 +235,7 @@ static bool has_trial_succeeded(struct agent *agent)
     struct agreed *agreed = agent->upgrade->agreed;
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     bool is_on_trial = at_height->trial.plan.height == agreed->record.plan.height;
-    if (height_is_switching(&at_height->machine))
+    if (at_height_is_switching(agent))
         return false;
     if (agreed->is_trial_seen)
         return !is_on_trial;

@@ -58,8 +58,7 @@ static bool is_switching(const struct agent *agent)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     return agent->upgrade->agreed->record.stage == AGREED_HALTED &&
-           (height_is_switching(&at_height->machine) ||
-            switch_record_is_unfinished(&at_height->record));
+           (at_height_is_switching(agent) || switch_record_is_unfinished(&at_height->record));
 }
 
 /* Returns the refusal for a plan that collides with the chain's, or with what is installed or set,

@@ -258,7 +258,7 @@ static void gather_facts(struct agent *agent, bool ours)
     check_halt_settings(agent, ours);
     recover_upgrade_info_from_log(agent);
     facts->signed_to = facts->node == HEIGHT_NODE_ENDS ? place_signed_height(tree->home) : 0;
-    if (!height_is_switching(&at_height->machine))
+    if (!at_height_is_switching(agent))
         upgrade_trial_check(agent);
     if (at_height->is_supervised)
         supervised_add_facts(agent);
@@ -267,7 +267,7 @@ static void gather_facts(struct agent *agent, bool ours)
         facts->agreed.height == 0 &&
         (facts->asked.height != at_height->machine.plan.height || facts->skipped))
         at_height->failure.text[0] = '\0';
-    if (!height_is_switching(&at_height->machine))
+    if (!at_height_is_switching(agent))
         choose_plan(agent, &due);
     facts->there = at_height->plan.height > 0 && versions_can_install(agent, at_height->plan.name);
     if (needs_node_heights(agent))
@@ -302,27 +302,6 @@ static enum runtime_backup choose_backup(const struct agent *agent, const struct
     bool is_repeated = *plan->name && strcmp(runtime_target(agent->runtime), plan->name) == 0 &&
                        runtime_has_backup(agent->runtime);
     return is_repeated ? RUNTIME_BACKUP_SAME : RUNTIME_BACKUP_NEW;
-}
-
-/* Starts a step of the switch on the node: stop, install or start. If it cannot begin, it counts as
- * failed. */
-static void start_node_step(struct agent *agent, enum coord_step_kind kind)
-{
-    struct fault fault;
-    const struct height_plan *plan = &agent->upgrade->at_height.machine.plan;
-    bool is_supervised = agent->upgrade->at_height.is_supervised;
-    struct node_step next = {.kind = kind,
-                             .version = plan->name,
-                             .plan = plan->name,
-                             .plain = !is_supervised &&
-                                      ready_lacks_preupgrade(agent->upgrade->program.ready)};
-    if (!is_supervised)
-        next.backup = choose_backup(agent, plan);
-    if ((!is_supervised || supervised_begin_step(agent, &next, &fault)) &&
-        agent->callbacks.node(agent, &next, &fault))
-        return;
-    agent_say(agent, LEVEL_BROKEN, "upgrade %.60s: %.250s", plan->name, fault.text);
-    at_height_on_step_ended(agent, kind, false, fault.text);
 }
 
 /* Writes upgrade-info.json from the chain's plan, where the node has not written it. */
@@ -387,25 +366,38 @@ static void log_stop_reason(struct agent *agent)
                   plan->height, plan->name);
 }
 
-/* Carries out what height.c has decided: writes upgrade-info.json, records a passed upgrade, or
- * starts the next step. */
-static void perform_effect(struct agent *agent, enum height_effect effect)
+bool at_height_prepare_step(struct agent *agent, struct node_step *step, struct fault *fault)
 {
-    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    enum coord_step_kind next = at_height->machine.change.step;
-    if (effect == HEIGHT_WRITE)
-        write_upgrade_info(agent);
-    if (effect == HEIGHT_PASS)
-        record_passed_upgrade(agent);
-    if (effect != HEIGHT_STEP)
-        return;
-    if (next == STEP_STOP)
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct height_plan *plan = &at_height->machine.plan;
+    if (step->kind == STEP_STOP)
         log_stop_reason(agent);
-    if (next == STEP_START) {
+    if (step->kind == STEP_START) {
         agent->node.halted = false;
         upgrade_trial_reset(agent);
     }
-    start_node_step(agent, next);
+    snprintf(step->plan, sizeof step->plan, "%s", plan->name);
+    snprintf(step->version, sizeof step->version, "%s", plan->name);
+    if (at_height->is_supervised)
+        return supervised_begin_step(agent, step, fault);
+    step->plain = ready_lacks_preupgrade(agent->upgrade->program.ready);
+    step->backup = choose_backup(agent, plan);
+    return true;
+}
+
+/* Carries out what height.c has decided: writes upgrade-info.json, records a passed upgrade, or
+ * asks the owner of the node for a change. */
+static void perform_effect(struct agent *agent, enum height_effect effect)
+{
+    static const enum owner_goal goals[] = {[HEIGHT_SWITCH] = WANT_SWITCH,
+                                            [HEIGHT_RESTART] = WANT_RESTART,
+                                            [HEIGHT_START] = WANT_START};
+    if (effect == HEIGHT_WRITE)
+        write_upgrade_info(agent);
+    else if (effect == HEIGHT_PASS)
+        record_passed_upgrade(agent);
+    else if (effect != HEIGHT_NOTHING)
+        agent->callbacks.ask(agent, CAUSE_HEIGHT, goals[effect]);
 }
 
 /* Tells the runtime what it needs to know before it gives up a backup or a version's copy. A switch
@@ -418,23 +410,16 @@ static void update_facts_for_upkeep(struct agent *agent)
         (at_height_has_failed(at_height) && agent->runtime && runtime_has_backup(agent->runtime));
 }
 
-/* Sets node.holder, which says whether the upgrade or the restart turns control the node, and
- * updates node.fails and follow.halted. The upgrade keeps the node between retries and while the
- * binary is missing, so that the core does not start it. */
-static void update_node_holder(struct agent *agent)
+/* Updates node.awaits_upgrade, node.fails and follow.halted. The node awaits its upgrade between
+ * retries and while the binary is missing too, so that the core does not start it. */
+static void publish_state(struct agent *agent)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    enum node_holder *holder = &agent->node.holder;
-    bool turns = agent->node.step != STEP_NONE; /* and nothing is known of the node */
-    bool waits = at_height_has_failed(at_height) || at_height->trial.plan.height > 0 ||
-                 height_find_due_plan(&at_height->facts).height > 0 ||
-                 (turns && *holder == HELD_FOR_UPGRADE);
-    if (!agent->life.suspended) {
-        if (height_is_switching(&at_height->machine))
-            *holder = HELD_BY_UPGRADE;
-        else
-            *holder = waits ? HELD_FOR_UPGRADE : HELD_BY_TURN;
-    }
+    bool is_unseen = agent->node.step != STEP_NONE && !at_height_is_switching(agent);
+    agent->node.awaits_upgrade = at_height_has_failed(at_height) ||
+                                 at_height->trial.plan.height > 0 ||
+                                 height_find_due_plan(&at_height->facts).height > 0 ||
+                                 (is_unseen && agent->node.awaits_upgrade);
     agent->node.fails = at_height_get_failing_name(agent) != NULL;
     update_facts_for_upkeep(agent);
     upgrade_update_halted(agent);
@@ -457,8 +442,6 @@ void at_height_poll(void *owner)
     struct agent *agent = owner;
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     bool ours = agent_node_is_free(agent);
-    if (agent->upgrade->halt.reopen.change.step != STEP_NONE)
-        return;
     agreed_poll(agent, ours);
     if (!at_height->manages) {
         at_height->plan = get_scheduled_plan(agent);
@@ -470,47 +453,49 @@ void at_height_poll(void *owner)
     }
     upgrade_info_renew_watch(&agent->upgrade->program.tree, at_height->asked);
     gather_facts(agent, ours);
-    if (ours || height_is_switching(&at_height->machine)) {
-        enum height_effect effect = height_decide(&at_height->machine, &at_height->facts);
-        update_node_holder(agent);
-        perform_effect(agent, effect);
-    }
-    update_node_holder(agent);
+    if (ours)
+        perform_effect(agent, height_decide(&at_height->machine, &at_height->facts));
+    publish_state(agent);
     int64_t again_ms = instant_since(at_height->machine.again, at_height->facts.now);
     if (again_ms > 0)
         wake_set(at_height->soon, again_ms);
-    if (height_is_switching(&at_height->machine))
+    if (at_height_is_switching(agent))
         return; /* nothing else is to be run beside the switch */
     if (!agent->upgrade->timed || at_height->plan.height > 0)
         check_upgrade_readiness(agent);
     prepare_near_height(agent, ours);
 }
 
-void at_height_on_step_ended(struct agent *agent, enum coord_step_kind kind, bool ok,
-                             const char *text)
+void at_height_note_step(struct agent *agent, enum coord_step_kind step)
+{
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    node_height_forget(agent); /* that was the old program */
+    if (at_height->is_supervised)
+        supervised_end_step(agent, step);
+    if (step == STEP_REINIT && *at_height->machine.plan.name)
+        upgrade_trial_begin(agent, &at_height->machine.plan);
+    update_facts_for_upkeep(agent);
+}
+
+void at_height_end_change(struct agent *agent, bool ok, const char *text)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     struct instant now = {zclock_mono()};
     const char *name = at_height->machine.plan.name;
     char pause[INPUT_DURATION_MAX];
-    enum height_effect next = height_end_step(&at_height->machine, now, ok);
-    node_height_forget(agent); /* that was the old program */
-    if (ok && at_height->is_supervised)
-        supervised_end_step(agent, kind);
-    if (ok && kind == STEP_REINIT && *name)
-        upgrade_trial_begin(agent, &at_height->machine.plan);
+    height_end_change(&at_height->machine, now, ok);
+    node_height_forget(agent);
     if (!ok) {
         (void)fault_set(&at_height->failure, "%s", text);
         input_duration_text(instant_since(at_height->machine.again, now), pause);
         agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s is tried again in %s", name, pause);
-    } else if (kind == STEP_START && *name) {
+    } else if (*name) {
         at_height->failure.text[0] = '\0';
         agent_say(agent, LEVEL_INFO,
                   "upgrade %.60s: the new version is installed; it counts as good when %s with it",
                   name, agent_is_follower(agent) ? "the node is in sync" : "this validator signs");
     }
-    update_node_holder(agent);
-    perform_effect(agent, next);
+    publish_state(agent);
 }
 
 /* --- opening and closing --- */

@@ -36,9 +36,9 @@ bool at_height_has_halted(const struct agent *agent)
     bool first = at_height->trial.plan.height > 0 &&
                  at_height->facts.head <= find_last_old_block(agent->upgrade) &&
                  !agent->node.halted;
-    return at_height->early || height_is_switching(&at_height->machine) ||
-           at_height_has_failed(at_height) || first ||
-           height_find_due_plan(&at_height->facts).height > 0 || at_height->machine.stands.ms > 0;
+    return at_height->early || at_height_is_switching(agent) || at_height_has_failed(at_height) ||
+           first || height_find_due_plan(&at_height->facts).height > 0 ||
+           at_height->machine.stands.ms > 0;
 }
 
 const char *at_height_get_failing_name(const struct agent *agent)
@@ -134,14 +134,14 @@ static void describe_reminder(const struct agent *agent, char *text, size_t size
                  plan->name, plan->height, why.text);
 }
 
-static const char *describe_current_step(const struct upgrade_at_height *at_height)
+static const char *describe_current_step(const struct agent *agent)
 {
     static const char *const steps[] = {
         [STEP_NONE] = "it cannot continue without the new version",
         [STEP_STOP] = "the node is being stopped",
         [STEP_REINIT] = "its data is backed up, and the new version is installed",
         [STEP_START] = "the new version is starting"};
-    return steps[at_height->machine.change.step];
+    return steps[at_height_is_switching(agent) ? agent->node.step : STEP_NONE];
 }
 
 /* Describes an upgrade whose latest try has failed, or whose version does not work. */
@@ -152,7 +152,7 @@ static void describe_failure(const struct agent *agent, char *text, size_t size)
     const struct shell_line bring = versions_advise(agent, plan->name);
     char line[SHELL_TEXT_MAX];
     int used = 0;
-    if (is_on_trial(at_height) && !height_is_switching(&at_height->machine))
+    if (is_on_trial(at_height) && !at_height_is_switching(agent))
         snprintf(text, size,
                  "upgrade %.60s at height %" PRIu64 " does not work here: %.200s; bring a binary "
                  "that works, and it is used at once: `%s` (the previous one cannot follow this "
@@ -176,7 +176,7 @@ static void describe_halt(const struct agent *agent, const char *readiness, char
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     const struct height_plan *plan = &at_height->plan;
     const struct shell_line bring = versions_advise(agent, plan->name);
-    bool works = height_is_switching(&at_height->machine);
+    bool works = at_height_is_switching(agent);
     char line[SHELL_TEXT_MAX];
     const char *unused;
     if (!works && versions_get_readiness(agent, &unused) == READY_ABSENT)
@@ -188,7 +188,7 @@ static void describe_halt(const struct agent *agent, const char *readiness, char
     else
         snprintf(text, size,
                  "the node has halted at height %" PRIu64 " for upgrade %.60s: %s%s%.200s",
-                 plan->height, plan->name, describe_current_step(at_height), works ? "" : ": ",
+                 plan->height, plan->name, describe_current_step(agent), works ? "" : ": ",
                  works ? "" : readiness);
 }
 
@@ -216,7 +216,7 @@ bool at_height_describe(const struct agent *agent, char *text, size_t size)
                  "might still be converting the data; without chain.others the agent cannot tell "
                  "whether the chain continues, and this validator would be jailed then",
                  plan->name, plan->height);
-    else if (is_on_trial(at_height) && !height_is_switching(&at_height->machine))
+    else if (is_on_trial(at_height) && !at_height_is_switching(agent))
         snprintf(text, size, "upgrade %.60s at height %" PRIu64 ": %s", plan->name, plan->height,
                  readiness);
     else if (at_height_has_halted(agent))

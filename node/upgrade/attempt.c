@@ -81,7 +81,8 @@ static int read_attempt_number(const char *plan, const char *data)
  * else as a copy. */
 static bool link_or_copy_genesis(int from, int to, struct fault *fault)
 {
-    return linkat(from, GENESIS, to, GENESIS, 0) == 0 || tree_copy_file(from, to, GENESIS, fault);
+    return linkat(from, GENESIS, to, GENESIS, AT_SYMLINK_FOLLOW) == 0 ||
+           tree_copy_file(from, to, GENESIS, fault);
 }
 
 /* Recursively removes the relative path `within` from HOME/data-upgrade, or that whole folder if
@@ -149,6 +150,17 @@ bool attempt_read_previous_version(const char *home, const char *plan,
     return good;
 }
 
+/* Returns whether an attempt has put the data of the halt aside. Whatever is in HOME/data is then an
+ * attempt's, even if a reset has removed the file MARK. */
+static bool are_halt_data_aside(const struct attempt_work *work)
+{
+    char path[COSMOVISOR_PATH_MAX], before[SMALL];
+    snprintf(path, sizeof path, "%s/halt", work->store);
+    return read_attempt_number(work->attempt->plan, work->data) >= 0 ||
+           (read_plan_note(work->store, PLAN, work->attempt->plan, before) &&
+            access(path, F_OK) == 0);
+}
+
 /* Fills in the paths and the owner of the data, and creates the upgrade's folder if this plan
  * has none. */
 static bool open_attempt_work(struct attempt_work *work)
@@ -159,8 +171,7 @@ static bool open_attempt_work(struct attempt_work *work)
     if (!place_check_signing_state_path(attempt->home, work->fault) ||
         !locate_upgrade_folder(attempt->home, work))
         return false;
-    bool aside =
-        read_attempt_number(attempt->plan, work->data) >= 0 || access(work->data, F_OK) != 0;
+    bool aside = are_halt_data_aside(work) || access(work->data, F_OK) != 0;
     snprintf(work->halt, sizeof work->halt, "%s%s", aside ? work->store : work->data,
              aside ? "/halt" : "");
     if (stat(work->halt, &about) != 0)
@@ -317,10 +328,22 @@ static bool check_disk_space(const char *home, const char *data, struct fault *f
                      data, (uint64_t)disk.f_bavail * disk.f_frsize / MEGABYTE, needed / MEGABYTE);
 }
 
+/* Checks that the node reads its genesis from where an attempt puts it. */
+static bool check_genesis_path(const char *home, struct fault *fault)
+{
+    char path[PLACE_MAX];
+    place_find_genesis_file(home, path);
+    return place_is_usual_path(home, path, "config", GENESIS) ||
+           fault_set(fault,
+                     "config.toml has genesis_file at %.150s, which an upgrade would not replace: "
+                     "copy that file to config/" GENESIS ", and name it so",
+                     path);
+}
+
 bool attempt_fits(const char *home, struct fault *fault)
 {
     char data[2100];
-    return place_check_signing_state_path(home, fault) &&
+    return place_check_signing_state_path(home, fault) && check_genesis_path(home, fault) &&
            place_data(home, data, sizeof data, fault) && check_folder_rights(home, data, fault) &&
            places_check_data_replaceable(home, data, fault) && check_disk_space(home, data, fault);
 }
@@ -386,7 +409,7 @@ static bool sync_folder(int beside, const char *name, struct fault *fault)
  * there as halt/, without their signing state; those of a failed attempt are deleted. */
 static bool move_data_aside(const struct attempt_work *work, int store)
 {
-    const char *name = read_attempt_number(work->attempt->plan, work->data) >= 0 ? "left" : "halt";
+    const char *name = are_halt_data_aside(work) ? "left" : "halt";
     if (access(work->data, F_OK) == 0 && (!remove_from_upgrade_folder(work, name) ||
                                           renameat(AT_FDCWD, work->data, store, name) != 0))
         return disk_fault(work->data, work->fault);

@@ -77,13 +77,13 @@ static bool perform_effect(struct halt *halt, const struct ladder_effect *effect
     case LADDER_READ:    /* dispatch_event(), behind all other effects */
         return true;
     case LADDER_STOP:
-        halt_steps_set_goal(halt, HALT_GOAL_STOPPED, effect);
+        halt_steps_ask(halt, WANT_STOP, effect);
         return true;
     case LADDER_BUILD:
-        halt_steps_set_goal(halt, HALT_GOAL_DATA_BUILT, effect);
+        halt_steps_ask(halt, WANT_BUILD, effect);
         return true;
     case LADDER_LAUNCH:
-        halt_steps_set_goal(halt, HALT_GOAL_DATA_INSTALLED, effect);
+        halt_steps_ask(halt, WANT_LAUNCH, effect);
         return true;
     case LADDER_ANNOUNCE:
         halt->agent->callbacks.announce(halt->agent);
@@ -242,7 +242,7 @@ void halt_restore_from_journal(struct halt *halt)
     halt->voters.noted = noted;
     if (!away)
         return;
-    node_height_reserve_node(agent);
+    agent->life.suspended = true;
     agent->charter.id = halt->kept.charter;
     if (noted)
         start_state_machine(halt);
@@ -383,13 +383,18 @@ static void report_if_prepared(struct halt *halt)
 static bool is_held_by_maintenance(const struct halt *halt)
 {
     return agent_is_in_maintenance(halt->agent) && !halt->agent->guard.progress.answers &&
-           !halt->is_confirmed_in_maintenance &&
+           !halt->agent->owner.is_lent &&
            instant_since(agent_now(), halt->core.memory.plan.time) >= 0;
+}
+
+void halt_lend_node(struct halt *halt)
+{
+    halt->agent->owner.is_lent |= is_held_by_maintenance(halt);
+    agent_save_record(halt->agent);
 }
 
 void halt_update_confirmation_need(struct halt *halt)
 {
-    halt->is_confirmed_in_maintenance &= agent_is_in_maintenance(halt->agent);
     halt->asks = (upgrade_mode(halt->agent) != UPGRADE_AUTO && !halt->kept.go) ||
                  is_held_by_maintenance(halt);
     halt->policy.asks = halt->asks || *halt->hindrance;
@@ -405,7 +410,7 @@ bool halt_confirm(struct halt *halt, struct fault *fault)
         journal_append_upgrade(halt->agent->journal, &halt->kept);
         return false;
     }
-    halt->is_confirmed_in_maintenance |= is_held_by_maintenance(halt);
+    halt_lend_node(halt);
     halt_update_confirmation_need(halt);
     return true;
 }
@@ -426,12 +431,13 @@ static bool have_all_seen_final_block(const struct halt *halt)
 }
 
 /* Restarts the agent once the upgrade can no longer be rolled back and the others have had time to
- * hear that. First it saves a new chain id in agent.json, and the closed mempool in config.toml. */
+ * hear that. First it saves a new chain id in agent.json, the new era, and the closed mempool in config.toml. */
 static void finish_if_final(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     struct fault fault;
-    if (halt->core.memory.state != LADDER_PROVEN || !agent->life.suspended || agent->life.restarts)
+    if (halt->core.memory.state != LADDER_PROVEN || !agent->life.suspended ||
+        agent->life.restarts || !agent->runtime)
         return;
     if (!halt->through_ms)
         halt->through_ms = zclock_mono();
@@ -442,6 +448,11 @@ static void finish_if_final(struct halt *halt)
         agent_wait_for(agent, "%s", fault.text);
         return;
     }
+    if (halt_get_attempt(halt).new_program)
+        requests_enter_era(&agent->owner.requests,
+                           (uint64_t)(halt->core.memory.plan.time.ms / 1000));
+    agent_save_record(agent);
+    (void)!runtime_forget_way_back(agent->runtime, NULL);
     reopen_save_closed_mempool(halt);
     agent_request_restart(agent);
 }
@@ -517,15 +528,14 @@ bool halt_open(struct halt *halt, struct fault *fault)
     halt->asks = halt->policy.asks = true;
     adapt_policy_to_role(halt);
     ladder_init(&halt->core, &halt->policy);
-    return wake_open(&halt->time, agent->loop, on_deadline, halt, fault) &&
-           halt_steps_open(halt, fault);
+    return wake_open(&halt->time, agent->loop, on_deadline, halt, fault);
 }
 
 void halt_close(struct halt *halt)
 {
     if (!halt->on)
         return;
-    halt_steps_close(halt);
+    errand_leave(&halt->work.errand); /* it keeps running, and the next agent waits for it */
     if (halt->follow.ticket != 0)
         rpc_cancel(halt->agent->rpc, halt->follow.ticket);
     errand_cancel(&halt->announced.errand);

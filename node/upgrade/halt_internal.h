@@ -26,19 +26,10 @@
 #include "node/base/errand.h"
 #include "node/upgrade/attempt.h"
 #include "node/upgrade/halt.h"
+#include "node/upgrade/steps.h"
 #include "node/upgrade/upgrade.h"
 
 #define HALT_NO_HOME_TEXT "process.home is not set: expected where this host has the node's home"
-
-/* The next goal of the work on the node. */
-enum halt_goal {
-    HALT_GOAL_NONE,
-    HALT_GOAL_STOPPED,
-    HALT_GOAL_DATA_BUILT,       /* the attempt's data and genesis are built */
-    HALT_GOAL_DATA_INSTALLED,   /* they have replaced the node's */
-    HALT_GOAL_BINARY_INSTALLED, /* the attempt's binary is installed too */
-    HALT_GOAL_STARTED,
-};
 
 struct halt_voters {
     struct journal_voter *voters;
@@ -67,30 +58,17 @@ struct halt_checksum {
 };
 
 struct halt_steps {
-    enum halt_goal want;
-    struct ladder_effect wish; /* the effect that has set the goal */
+    struct ladder_effect wish; /* the latest effect that has asked the owner of the node for work */
+    struct ladder_rung served; /* the attempt for which the driver's latest step has begun */
     struct errand *errand;
-    bool down; /* the agent has stopped the node */
-    struct {
-        enum halt_goal want;
-        struct ladder_rung attempt;
-    } served;                   /* what the node's latest step was for */
-    bool hooked;                /* a hook of the export runs */
-    bool stale;                 /* the goal has changed since the step began */
     char line[ERRAND_LINE_MAX]; /* the last one that it printed */
-    struct wake *soon;
-};
-
-struct halt_reopen {
-    struct change change;            /* the restart that opens it, in progress */
-    char target[RUNTIME_TARGET_MAX]; /* of a reboot that waits meanwhile */
-    bool told;                       /* the failure to change config.toml was logged */
 };
 
 /* The search for the first block of a later attempt (halt_follow.c). */
 struct halt_follow {
     uint64_t ticket;
     uint32_t attempt;   /* that was asked for last */
+    uint32_t endpoint;  /* that was asked last */
     uint32_t questions; /* so far; each goes to the next node */
     int64_t asked_ms;
 };
@@ -101,11 +79,11 @@ struct halt {
     bool on;                     /* chain, driver and settings allow such upgrades */
     struct ladder_policy policy;
     struct ladder core;
-    struct journal_upgrade kept;      /* the state as saved in the journal, or about to be */
-    bool begun;                       /* the state machine has been started */
-    bool broken;                      /* the journal cannot be written */
-    bool asks;                        /* the operator has not confirmed the upgrade */
-    bool is_confirmed_in_maintenance; /* so the upgrade can start a node that is stopped for it */
+    struct journal_upgrade kept; /* the state as saved in the journal, or about to be */
+    bool begun;                  /* the state machine has been started */
+    bool broken;                 /* the journal cannot be written */
+    bool asks;                   /* the operator has not confirmed the upgrade */
+    bool has_told_of_mempool;    /* the failure to change config.toml was logged */
     int64_t through_ms;        /* since when the node has the block that makes the upgrade final */
     struct wake *time;         /* at ladder_deadline() */
     char home[2048];           /* the node's home; "" if it is not set */
@@ -117,7 +95,6 @@ struct halt {
     struct halt_rehearsal rehearsal;
     struct halt_checksum announced;
     struct halt_steps work;
-    struct halt_reopen reopen;
     struct halt_follow follow;
 };
 
@@ -177,6 +154,10 @@ MUST_CHECK bool halt_confirm(struct halt *halt, struct fault *fault);
  * again. */
 void halt_update_confirmation_need(struct halt *halt);
 
+/* Lets the ladder start a node that is stopped for a maintenance, once. Call it when the operator
+ * asks for that. */
+void halt_lend_node(struct halt *halt);
+
 /* --- halt_follow.c --- */
 
 /* Lets a node that is not a validator leave an attempt that the validators have abandoned. Call it
@@ -185,18 +166,17 @@ void halt_follow_rollback(struct halt *halt);
 
 /* --- halt_steps.c --- */
 
-/* Creates the timer that starts the steps on the node. */
-MUST_CHECK bool halt_steps_open(struct halt *halt, struct fault *fault);
-/* Frees that timer. A child process that builds or installs data keeps running. */
-void halt_steps_close(struct halt *halt);
-/* Sets how far the node is to be taken next; `wish` is the state machine's effect that asks for it.
- * The work begins from a timer, after any step in progress. HALT_GOAL_STOPPED cuts that step
- * short. */
-void halt_steps_set_goal(struct halt *halt, enum halt_goal want, const struct ladder_effect *wish);
-/* Continues towards the goal after a step of the node, or tells the state machine the result. After
- * a stop it hides the signing state; after an installation it closes or opens the mempool. `late`
- * means that the journal could not be written for the step, and sets halt->broken. */
-void halt_steps_on_ended(struct halt *halt, enum coord_step_kind step, bool ok, bool late);
+/* Asks the owner of the node for this goal; `wish` is the state machine's effect that needs it. */
+void halt_steps_ask(struct halt *halt, enum owner_goal goal, const struct ladder_effect *wish);
+/* Returns whether the node has been launched for an attempt, or is being started for it. */
+bool halt_is_launched(const struct halt *halt);
+
+/* These do for an attempt what the functions of steps.h say. */
+void halt_steps_add_sight(const struct halt *halt, struct owner_sight *sight);
+MUST_CHECK bool halt_steps_prepare(struct halt *halt, struct node_step *step, struct fault *fault);
+void halt_steps_begin_data(struct halt *halt);
+MUST_CHECK bool halt_steps_note(struct halt *halt, enum owner_step step);
+void halt_steps_end_change(struct halt *halt, enum owner_goal goal, bool ok);
 
 /* --- voters.c --- */
 
@@ -242,9 +222,8 @@ void reopen_save_closed_mempool(struct halt *halt);
 /* Stops the node, to start it again with an open mempool, if the new chain is final and this
  * validator's group is next to restart (coord/reopen.h). */
 void reopen_restart_if_due(struct halt *halt);
-/* Continues the restart that opens the mempool: after the stop it restores the mempool's size in
- * config.toml and starts the node; after the start, or a failure, it ends the restart. */
-void reopen_on_step_ended(struct halt *halt, bool ok);
+/* Restores the mempool's size in config.toml while the node is down, and ends the owner's step. */
+void reopen_write_setting(struct halt *halt);
 /* Describes whether the node accepts transactions. Returns false if there is nothing unusual to
  * report. */
 MUST_CHECK bool reopen_describe_mempool(const struct halt *halt, char *text, size_t size);

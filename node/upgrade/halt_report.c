@@ -19,6 +19,18 @@ static struct roll_record get_voter_record(const struct halt *halt, uint32_t who
     return who == halt->voters.self ? ladder_record(&halt->core) : halt->voters.voices[who].record;
 }
 
+/* Reads what another voter says about this plan in gossip. Returns false if it says nothing. */
+static bool read_voter_statement(const struct halt *halt, uint32_t who, struct statement *statement)
+{
+    struct record record;
+    uint32_t member = halt->agent->gossip
+                          ? gossip_find(halt->agent->gossip, halt->voters.voters[who].validator)
+                          : VALIDATOR_NONE;
+    return member != VALIDATOR_NONE && gossip_record(halt->agent->gossip, member, &record) &&
+           statement_read(&record, statement) &&
+           memcmp(statement->plan, halt->core.memory.plan.id, sizeof statement->plan) == 0;
+}
+
 /* --- sums of voting power --- */
 
 /* Returns whether a validator's gossip record is of the current attempt or a later one, and reports
@@ -57,6 +69,19 @@ struct halt_power halt_sum_power(const struct halt *halt)
         add_attempt_power(halt, &record, power, &count);
     }
     return count;
+}
+
+/* Returns the power of the validators that have said that they cannot leave an attempt. */
+static int64_t sum_power_without_return(const struct halt *halt)
+{
+    struct statement statement;
+    int64_t power = 0;
+    for (uint32_t i = 0; i < halt->voters.roll.count; i++)
+        if (i == halt->voters.self ? halt->remote
+                                   : read_voter_statement(halt, i, &statement) &&
+                                         (statement.missing & STATEMENT_NO_RETURN))
+            power += halt->voters.voices[i].power;
+    return power;
 }
 
 /* --- the validators that are waited for --- */
@@ -137,19 +162,13 @@ static bool get_voter_binary_digest(const struct halt *halt, uint32_t who,
                                     uint8_t digest[STATEMENT_PROGRAM_SIZE])
 {
     static const uint8_t none[STATEMENT_PROGRAM_SIZE];
-    struct record record;
     struct statement statement;
     const uint8_t *own = ready_get_digest(halt->program->ready);
     if (who == halt->voters.self) {
         memcpy(digest, own ? own : none, STATEMENT_PROGRAM_SIZE);
         return own;
     }
-    uint32_t member = halt->agent->gossip
-                          ? gossip_find(halt->agent->gossip, halt->voters.voters[who].validator)
-                          : VALIDATOR_NONE;
-    if (member == VALIDATOR_NONE || !gossip_record(halt->agent->gossip, member, &record) ||
-        !statement_read(&record, &statement) ||
-        memcmp(statement.plan, halt->core.memory.plan.id, sizeof statement.plan) != 0)
+    if (!read_voter_statement(halt, who, &statement))
         return false;
     memcpy(digest, statement.program, STATEMENT_PROGRAM_SIZE);
     return memcmp(digest, none, sizeof none) != 0;
@@ -209,7 +228,8 @@ static struct statement build_own_statement(const struct halt *halt)
     if (state == READY_OK || state == READY_UNTRIED)
         missing = 0;
     missing |= (*program->source.checksum ? 0U : STATEMENT_UNVERIFIED) |
-               (program->undecided ? STATEMENT_UNDECIDED : 0U);
+               (program->undecided ? STATEMENT_UNDECIDED : 0U) |
+               (halt->remote ? STATEMENT_NO_RETURN : 0U);
     if (statement.words.word == ROLL_PREPARING || statement.words.word == ROLL_READY)
         statement.missing = (uint8_t)missing;
     if (digest && halt->core.memory.attempt == 0)
@@ -288,9 +308,15 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
     const char *why = *describe_missing_needs(halt) ? describe_missing_needs(halt)
                                                     : ready_get_text(halt->program->ready);
     const char *fell = m->ends > 0 ? halt->agent->node.failure : "";
+    int64_t bound = halt_is_planned(halt) ? sum_power_without_return(halt) : 0;
     if (find_wait(halt, &wait))
         ladder_sentence(&wait.say, waiting, sizeof waiting);
-    else if (halt_is_planned(halt) && count.heard == count.needed && count.total > 1)
+    else if (bound > 0 && count.heard - bound < count.needed)
+        snprintf(waiting, sizeof waiting,
+                 "if the upgrade fails, the agents cannot bring the network back: validators with "
+                 "%" PRId64 " voting power have a remote signer, and must return by hand",
+                 bound);
+    else if (halt_is_planned(halt) && count.heard - bound == count.needed && count.total > 1)
         snprintf(
             waiting, sizeof waiting,
             "if the upgrade fails, the agents can bring the network back, but only if all of them are running");
@@ -358,11 +384,12 @@ static json_t *build_starting_json(const struct halt *halt)
 static json_t *build_power_json(const struct halt *halt)
 {
     const struct halt_power count = halt_sum_power(halt);
-    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "total", (json_int_t)count.total,
-                     "needed", (json_int_t)count.needed, "agents", (json_int_t)count.heard, "ready",
-                     (json_int_t)count.ready, "halted", (json_int_t)count.halted, "genesis",
-                     (json_int_t)count.genesis, "launched", (json_int_t)count.launched, "enrolled",
-                     (json_int_t)count.enrolled);
+    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "total",
+                     (json_int_t)count.total, "needed", (json_int_t)count.needed, "agents",
+                     (json_int_t)count.heard, "ready", (json_int_t)count.ready, "halted",
+                     (json_int_t)count.halted, "genesis", (json_int_t)count.genesis, "launched",
+                     (json_int_t)count.launched, "enrolled", (json_int_t)count.enrolled,
+                     "remote_signers", (json_int_t)sum_power_without_return(halt));
 }
 
 /* Returns the JSON keys about the current attempt: its heights, genesis, voting power, and who is

@@ -1,15 +1,11 @@
-/* Performs the steps on the node in an upgrade with a halt, one at a time. Each step can be
- * requested again.
+/* The ladder's part in the steps that the owner of the node runs for an attempt (coord/owner.h).
+ * Each step can be requested again.
  *
- *     HALT_GOAL_STOPPED            the node: STOP
- *     HALT_GOAL_DATA_BUILT         `stagger upgrade step make` builds data and genesis next to
- *                                  the node's, between hooks.pre_export and hooks.post_export
- *     HALT_GOAL_DATA_INSTALLED     `stagger upgrade step install` makes them the node's
- *     HALT_GOAL_BINARY_INSTALLED   the node: REINIT; the journal records it, to do it only once
- *     HALT_GOAL_STARTED            the node: START
- *
- * Data are touched only after the agent itself has stopped the node, since with some drivers a
- * boot of the host starts it as well. Until the agent's START it has no signing state. */
+ *     OWNER_STOP       until the agent's START the node has no signing state
+ *     OWNER_BUILD      `stagger upgrade step make` builds data and genesis next to the node's,
+ *                      between hooks.pre_export and hooks.post_export
+ *     OWNER_PUT_DATA   `stagger upgrade step install` makes them the node's
+ *     OWNER_INSTALL    the journal records it, to do it only once */
 #include <inttypes.h>
 #include <string.h>
 
@@ -19,111 +15,75 @@
 
 #define STEP_MS (INT64_C(13) * 3600 * 1000) /* longer than the program's export may take */
 
-void halt_steps_set_goal(struct halt *halt, enum halt_goal want, const struct ladder_effect *wish)
+void halt_steps_ask(struct halt *halt, enum owner_goal goal, const struct ladder_effect *wish)
 {
-    struct halt_steps *work = &halt->work;
-    work->want = want;
-    work->wish = *wish;
-    work->stale = work->errand || work->hooked;
-    if (work->errand && want == HALT_GOAL_STOPPED)
-        errand_end(work->errand);
-    if (halt->agent->runtime && want == HALT_GOAL_STOPPED)
-        runtime_hurry(halt->agent->runtime);
-    wake_set(work->soon, 0);
+    halt->work.wish = *wish;
+    halt->agent->callbacks.ask(halt->agent, CAUSE_LADDER, goal);
 }
 
-/* --- how a step ends --- */
-
-/* Tells the state machine whether the attempt was built, with the genesis digest from the
- * child's last line. */
-static void report_build_result(struct halt *halt, bool ok)
+static bool has_launched_attempt(const struct halt *halt)
 {
-    static const char mark[] = "genesis ";
-    const struct halt_steps *work = &halt->work;
-    struct ladder_event event = {.kind = LADDER_BUILT};
-    const char *digits = work->line + sizeof mark - 1;
-    event.built.attempt = work->wish.node.rung.attempt;
-    event.built.ok = ok && strncmp(work->line, mark, sizeof mark - 1) == 0 &&
-                     hex_decode(digits, strlen(digits), event.built.genesis, HASH_SIZE);
-    halt->event(halt, event);
+    enum ladder_state state = halt->core.memory.state;
+    return halt->agent->life.suspended &&
+           (state == LADDER_LAUNCHED || state == LADDER_ENROLLED || state == LADDER_PROVEN);
 }
 
-/* Drops the present goal, and tells the state machine that the stop, the build or the launch has
- * failed. That decides whether to ask again. */
-static void report_step_failure(struct halt *halt)
+bool halt_is_launched(const struct halt *halt)
 {
-    struct halt_steps *work = &halt->work;
-    enum halt_goal want = work->want;
-    work->want = HALT_GOAL_NONE;
-    if (want == HALT_GOAL_DATA_BUILT)
-        report_build_result(halt, false);
-    else
-        halt->event(halt, (struct ladder_event){.kind = want == HALT_GOAL_STOPPED ? LADDER_STOPPED
-                                                                                  : LADDER_ENDED,
-                                                .ok = false});
+    const struct owner_record *owner = &halt->agent->owner;
+    return has_launched_attempt(halt) && owner->wanted[CAUSE_LADDER] == WANT_NOTHING &&
+           (owner->doing.cause != CAUSE_LADDER || owner->doing.step == OWNER_START);
 }
 
-/* Returns whether the journal says that the binary for the requested attempt is installed. */
-static bool is_binary_installed(const struct halt *halt)
+void halt_steps_add_sight(const struct halt *halt, struct owner_sight *sight)
 {
-    return halt->kept.placed == halt->work.wish.node.rung.attempt + 1;
+    const struct ladder_rung *attempt = &halt->work.wish.node.rung;
+    bool is_launched = has_launched_attempt(halt) && halt->work.wish.kind == LADDER_LAUNCH;
+    if (halt->agent->life.suspended)
+        sight->ladder = is_launched ? OWNER_LADDER_LAUNCHED : OWNER_LADDER_HOLDS;
+    sight->is_return = !attempt->new_program;
+    sight->has_attempts_version = halt->kept.placed == attempt->attempt + 1;
 }
 
 /* --- data and genesis --- */
 
-/* Returns true if a hook or child process has succeeded (`ok`) and its goal is still wanted. If the
- * goal has changed, it schedules work on the new one; otherwise it logs `text` and reports the
- * failure. */
-static bool check_step_result(struct halt *halt, bool ok, const char *text)
+static bool is_building(const struct halt *halt)
 {
-    const struct halt_steps *work = &halt->work;
-    if (work->stale) {
-        wake_set(work->soon, 0);
-    } else if (!ok) {
-        agent_say(halt->agent, LEVEL_BROKEN, "upgrade %.60s: %.250s", halt->kept.name, text);
-        text_fit(halt->agent->node.failure, sizeof halt->agent->node.failure, "%s", text);
-        report_step_failure(halt);
-    }
-    return !work->stale && ok;
+    return halt->agent->owner.doing.step == OWNER_BUILD;
 }
 
-/* Reports the attempt as built once hooks.post_export has succeeded. */
-static void on_post_export_hook_ended(void *owner, bool ok, const char *text)
+/* Returns whether the ladder has asked for something else since the step began. */
+static bool is_step_outdated(const struct halt *halt)
+{
+    return halt->agent->owner.wanted[CAUSE_LADDER] != WANT_NOTHING;
+}
+
+static void end_data_step(void *owner, bool ok, const char *text)
 {
     struct halt *halt = owner;
-    halt->work.hooked = false;
-    if (!check_step_result(halt, ok, text))
-        return;
-    halt->work.want = HALT_GOAL_NONE;
-    report_build_result(halt, true);
+    if (!ok && !is_step_outdated(halt))
+        agent_say(halt->agent, LEVEL_BROKEN, "upgrade %.60s: %.250s", halt->kept.name, text);
+    halt->agent->callbacks.ended(halt->agent, ok, text);
 }
 
-/* Continues after `stagger upgrade step` has exited: with hooks.post_export after a build, or else
- * with installing the binary or starting the node. */
+/* Ends the step after `stagger upgrade step` has exited. A build ends with hooks.post_export. */
 static void on_data_command_ended(void *owner, bool ok, const char *text)
 {
     struct halt *halt = owner;
-    struct halt_steps *work = &halt->work;
-    work->errand = NULL;
-    if (!check_step_result(halt, ok, *work->line ? work->line : text))
-        return;
-    if (work->want == HALT_GOAL_DATA_BUILT) {
-        work->hooked = true;
-        runtime_export_hook(halt->agent->runtime, true, halt->kept.name, on_post_export_hook_ended,
-                            halt);
-    } else {
-        work->want = is_binary_installed(halt) ? HALT_GOAL_STARTED : HALT_GOAL_BINARY_INSTALLED;
-        wake_set(work->soon, 0);
-    }
+    halt->work.errand = NULL;
+    if (ok && is_building(halt) && !is_step_outdated(halt))
+        runtime_export_hook(halt->agent->runtime, true, halt->kept.name, end_data_step, halt);
+    else
+        end_data_step(halt, ok, *halt->work.line ? halt->work.line : text);
 }
 
-/* Writes the version that ran before the upgrade to `before`. */
+/* Writes the version to which a rollback returns to `before`. */
 static void get_previous_version(const struct halt *halt, char before[RUNTIME_TARGET_MAX])
 {
     char plan[HEX_TEXT(HASH_SIZE)];
     hex_encode(halt->core.memory.plan.id, HASH_SIZE, plan);
     if (!attempt_read_previous_version(halt->home, plan, before))
-        snprintf(before, RUNTIME_TARGET_MAX, "%s", runtime_version(halt->agent->runtime));
+        snprintf(before, RUNTIME_TARGET_MAX, "%s", runtime_way_back(halt->agent->runtime));
 }
 
 /* Finds how to run the new binary. Fails if it is not here yet: nothing begins then, and that
@@ -145,7 +105,7 @@ static bool add_binary_arguments(const struct halt *halt, const char *before, st
     const struct halt_steps *work = &halt->work;
     const struct ladder_rung *attempt = &work->wish.node.rung;
     struct runtime_beside old, new;
-    if (work->want != HALT_GOAL_DATA_BUILT)
+    if (!is_building(halt))
         return true;
     if (attempt->new_program && !find_new_binary(halt, &new, fault))
         return false;
@@ -172,7 +132,7 @@ static bool build_step_arguments(const struct halt *halt, struct argv *words, st
     hex_encode(m->plan.id, HASH_SIZE, plan);
     get_previous_version(halt, before);
     argv_add_own_command(words, "upgrade", "step");
-    argv_add(words, halt->work.want == HALT_GOAL_DATA_BUILT ? "make" : "install");
+    argv_add(words, is_building(halt) ? "make" : "install");
     argv_add(words, "--process-home=%s", halt->home);
     argv_add(words, "--plan=%s", plan);
     argv_add(words, "--chain=%s",
@@ -221,24 +181,22 @@ static void start_data_command(struct halt *halt)
                        ? agent_start_child(halt->agent, config, "upgrade-step.log", &fault)
                        : NULL;
     if (!work->errand)
-        (void)check_step_result(halt, false, fault.text);
+        end_data_step(halt, false, fault.text);
 }
 
 /* Starts building the attempt's data once hooks.pre_export has succeeded. */
 static void on_pre_export_hook_ended(void *owner, bool ok, const char *text)
 {
     struct halt *halt = owner;
-    halt->work.hooked = false;
-    if (check_step_result(halt, ok, text))
+    if (ok && !is_step_outdated(halt))
         start_data_command(halt);
+    else
+        end_data_step(halt, false, text);
 }
 
-/* Builds or installs the attempt's data. A build begins with hooks.pre_export. */
-static void begin_data_step(struct halt *halt)
+void halt_steps_begin_data(struct halt *halt)
 {
-    halt->work.stale = false;
-    halt->work.hooked = halt->work.want == HALT_GOAL_DATA_BUILT;
-    if (halt->work.hooked)
+    if (is_building(halt))
         runtime_export_hook(halt->agent->runtime, false, halt->kept.name, on_pre_export_hook_ended,
                             halt);
     else
@@ -247,138 +205,68 @@ static void begin_data_step(struct halt *halt)
 
 /* --- the node itself --- */
 
-/* Starts stopping the node, installing its binary or starting it, as `step` says: with the
- * upgrade's version or, in a rollback, the previous one. Reports a failure if the step cannot
- * begin. */
-static void start_node_step(struct halt *halt, enum coord_step_kind step)
+bool halt_steps_prepare(struct halt *halt, struct node_step *step, struct fault *fault)
 {
-    char before[RUNTIME_TARGET_MAX];
-    struct fault fault;
-    struct node_step next = {.kind = step,
-                             .version = halt->kept.name,
-                             .back = halt->work.want >= HALT_GOAL_DATA_BUILT &&
-                                     !halt->work.wish.node.rung.new_program};
-    if (next.back) {
-        get_previous_version(halt, before);
-        next.version = before;
-    }
-    halt->work.served.want = halt->work.want;
-    halt->work.served.attempt = halt->work.wish.node.rung;
-    if (!halt->agent->callbacks.node(halt->agent, &next, &fault))
-        report_step_failure(halt);
-}
-
-/* Logs the fault unless `good`, and returns `good`. */
-static bool log_if_failed(struct halt *halt, bool good, const struct fault *fault)
-{
-    if (!good)
-        agent_say(halt->agent, LEVEL_BROKEN, "%s", fault->text);
-    return good;
-}
-
-/* Restores the name of the signing state, which is renamed while the node is down, and starts
- * the node. */
-static void start_node(struct halt *halt)
-{
-    struct fault fault;
-    if (!log_if_failed(halt, attempt_unhide_signing_state(halt->home, &fault), &fault)) {
-        report_step_failure(halt);
-        return;
-    }
-    start_node_step(halt, STEP_START);
-    node_height_schedule_poll(halt->agent);
-}
-
-/* Gives the upgrade sole control of the node, and stops taking turns and reading blocks until the
- * agent restarts. */
-static void reserve_node(struct halt *halt)
-{
-    node_height_forget(halt->agent);
-    node_height_reserve_node(halt->agent);
-    halt->agent->callbacks.rest(halt->agent);
-}
-
-/* Starts the next step towards the goal, unless one is running. It has its own timer because it can
- * stop the feed of blocks, which a caller might be using. For a rollback the old binary is restored
- * first, as it creates its own genesis. */
-static void on_work_due(void *owner)
-{
-    struct halt *halt = owner;
-    const struct halt_steps *work = &halt->work;
-    enum halt_goal want = work->want;
-    if (work->errand || work->hooked || halt->agent->node.step != STEP_NONE ||
-        !halt->agent->runtime || want == HALT_GOAL_NONE)
-        return;
-    if (want == HALT_GOAL_STOPPED)
-        reserve_node(halt);
-    bool runs_on = want == HALT_GOAL_DATA_INSTALLED && is_binary_installed(halt);
-    bool back = want == HALT_GOAL_DATA_BUILT && !work->wish.node.rung.new_program &&
-                !is_binary_installed(halt);
-    if (want == HALT_GOAL_STARTED)
-        start_node(halt);
-    else if (want == HALT_GOAL_STOPPED || (!work->down && !runs_on))
-        start_node_step(halt, STEP_STOP);
-    else if (want == HALT_GOAL_BINARY_INSTALLED || back)
-        start_node_step(halt, STEP_REINIT);
+    struct agent *agent = halt->agent;
+    halt->work.served = halt->work.wish.node.rung;
+    step->back = agent->owner.doing.goal != WANT_STOP && !halt->work.served.new_program;
+    step->is_first = !halt->core.memory.begun;
+    if (step->back)
+        get_previous_version(halt, step->version);
     else
-        begin_data_step(halt);
+        snprintf(step->version, sizeof step->version, "%s", halt->kept.name);
+    if (step->kind == STEP_STOP)
+        node_height_forget(agent);
+    if (step->kind != STEP_START)
+        return true;
+    node_height_schedule_poll(agent);
+    return attempt_unhide_signing_state(halt->home, fault);
 }
 
 /* Records in the journal that the attempt's binary is installed. If the journal fails, the binary
  * is only installed once more. */
 static void record_binary_installed(struct halt *halt)
 {
-    halt->kept.placed = halt->work.served.attempt.attempt + 1;
+    halt->kept.placed = halt->work.served.attempt + 1;
     halt->kept.memory = halt->core.memory;
     journal_append_upgrade(halt->agent->journal, &halt->kept);
     if (!agent_sync(halt->agent))
         halt->kept.placed = 0;
 }
 
-void halt_steps_on_ended(struct halt *halt, enum coord_step_kind step, bool ok, bool late)
+bool halt_steps_note(struct halt *halt, enum owner_step step)
 {
-    struct halt_steps *work = &halt->work;
     struct fault fault;
-    if (late) {
-        work->down = false;
-        halt->broken = true;
-        return;
-    }
-    if (ok && step == STEP_STOP)
-        ok = log_if_failed(halt, attempt_hide_signing_state(halt->home, &fault), &fault);
-    work->down = ok && step != STEP_START;
-    if (ok && step == STEP_REINIT) {
-        reopen_set_mempool_for_launch(
-            halt, &work->served.attempt); /* once: then it is the operator's again */
+    if (step == OWNER_INSTALL) { /* once: then the mempool's size is the operator's again */
+        reopen_set_mempool_for_launch(halt, &halt->work.served);
         record_binary_installed(halt);
     }
-    if (work->want != work->served.want) { /* the goal has changed since */
-        wake_set(work->soon, 0);
-    } else if (!ok) {
-        report_step_failure(halt);
-    } else if (work->want == HALT_GOAL_STOPPED) {
-        work->want = HALT_GOAL_NONE;
-        halt->event(halt, (struct ladder_event){.kind = LADDER_STOPPED, .ok = true});
-    } else if (work->want == HALT_GOAL_STARTED) {
-        work->want = HALT_GOAL_NONE;
-    } else {
-        work->want = work->want == HALT_GOAL_BINARY_INSTALLED && step == STEP_REINIT
-                         ? HALT_GOAL_STARTED
-                         : work->want;
-        wake_set(work->soon, 0);
-    }
+    if (step != OWNER_STOP || attempt_hide_signing_state(halt->home, &fault))
+        return true;
+    agent_say(halt->agent, LEVEL_BROKEN, "%s", fault.text);
+    return false;
 }
 
-/* --- opening and closing --- */
-
-bool halt_steps_open(struct halt *halt, struct fault *fault)
+/* Tells the state machine whether the attempt was built, with the genesis digest from the
+ * child's last line. */
+static void report_build_result(struct halt *halt, bool ok)
 {
-    return wake_open(&halt->work.soon, halt->agent->loop, on_work_due, halt, fault);
+    static const char mark[] = "genesis ";
+    const struct halt_steps *work = &halt->work;
+    struct ladder_event event = {.kind = LADDER_BUILT};
+    const char *digits = work->line + sizeof mark - 1;
+    event.built.attempt = work->wish.node.rung.attempt;
+    event.built.ok = ok && strncmp(work->line, mark, sizeof mark - 1) == 0 &&
+                     hex_decode(digits, strlen(digits), event.built.genesis, HASH_SIZE);
+    halt->event(halt, event);
 }
 
-void halt_steps_close(struct halt *halt)
+void halt_steps_end_change(struct halt *halt, enum owner_goal goal, bool ok)
 {
-    struct halt_steps *work = &halt->work;
-    errand_leave(&work->errand);
-    wake_destroy(&work->soon);
+    if (goal == WANT_BUILD)
+        report_build_result(halt, ok);
+    else if (goal == WANT_STOP)
+        halt->event(halt, (struct ladder_event){.kind = LADDER_STOPPED, .ok = ok});
+    else if (!ok)
+        halt->event(halt, (struct ladder_event){.kind = LADDER_ENDED});
 }

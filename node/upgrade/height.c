@@ -103,20 +103,17 @@ static bool delay_stop_for_peers(struct height_machine *machine, const struct he
     return first;
 }
 
-/* Begins a change of the node for this plan, and returns the effect for its step `first`. */
-static enum height_effect begin_change(struct height_machine *machine,
-                                       const struct height_plan *plan, enum coord_step_kind first,
-                                       bool only_restarts)
+/* Notes for which plan the node is changed, and returns `change`. */
+static enum height_effect choose_change(struct height_machine *machine,
+                                        const struct height_plan *plan, enum height_effect change)
 {
     machine->plan = *plan;
-    machine->change.step = first;
-    machine->only_restarts = only_restarts;
-    return HEIGHT_STEP;
+    return change;
 }
 
 enum height_effect height_decide(struct height_machine *machine, const struct height_facts *facts)
 {
-    if (facts->now.ms < machine->again.ms || height_is_switching(machine))
+    if (facts->now.ms < machine->again.ms)
         return HEIGHT_NOTHING;
     struct height_plan due = height_find_due_plan(facts);
     uint64_t asked = facts->asked.height;
@@ -124,11 +121,12 @@ enum height_effect height_decide(struct height_machine *machine, const struct he
         return HEIGHT_NOTHING; /* someone might have finished it by hand */
     if (due.height > 0 && facts->there)
         return delay_stop_for_peers(machine, facts) ? HEIGHT_NOTHING
-                                                    : begin_change(machine, &due, STEP_STOP, false);
+                                                    : choose_change(machine, &due, HEIGHT_SWITCH);
     if (facts->restart_plan)
-        return begin_change(machine, facts->restart_plan, STEP_STOP, facts->keeps_version);
+        return choose_change(machine, facts->restart_plan,
+                             facts->keeps_version ? HEIGHT_RESTART : HEIGHT_SWITCH);
     if (facts->start_plan && due.height == 0)
-        return begin_change(machine, facts->start_plan, STEP_START, true);
+        return choose_change(machine, facts->start_plan, HEIGHT_START);
     if (asked > 0 && due.height == 0 && facts->node == HEIGHT_NODE_ANSWERS &&
         facts->applied >= asked) {
         machine->again = instant_after(facts->now, NOTE_AGAIN_MS);
@@ -145,22 +143,10 @@ static void schedule_retry(struct height_machine *machine, struct instant now)
     machine->again = instant_after(now, machine->pause_ms);
 }
 
-enum height_effect height_end_step(struct height_machine *machine, struct instant now, bool ok)
+void height_end_change(struct height_machine *machine, struct instant now, bool ok)
 {
-    enum change_next next = change_ended(&machine->change, ok, CHANGE_NO_WAY_BACK);
-    if (next == CHANGE_STEPS && machine->only_restarts)
-        machine->change.step = STEP_START;
-    if (next == CHANGE_STEPS)
-        return HEIGHT_STEP;
-    machine->change = (struct change){.step = STEP_NONE};
-    if (next == CHANGE_RESTS)
+    if (ok)
         machine->pause_ms = 0;
     else /* what is due then may be something else */
         schedule_retry(machine, now);
-    return HEIGHT_NOTHING;
-}
-
-bool height_is_switching(const struct height_machine *machine)
-{
-    return machine->change.step != STEP_NONE;
 }

@@ -5,7 +5,7 @@
  *     data/upgrade-info.json specifies the upgrade and H
  *       |
  *       v
- *     a change of the node (coord/change.h):
+ *     a change by the node's owner (coord/owner.h):
  *     STOP, REINIT with a backup and the next version (versions.h), START
  *
  * There is no turn: on a chain that has halted nothing is left to stagger. Nothing is remembered
@@ -39,7 +39,7 @@
 #ifndef STAGGER_NODE_UPGRADE_HEIGHT_H
 #define STAGGER_NODE_UPGRADE_HEIGHT_H
 
-#include "coord/change.h"
+#include "coord/units.h"
 #include "node/home/upgrade_info.h"
 
 enum height_node {
@@ -89,20 +89,21 @@ struct height_facts {
 extern const struct height_plan height_restart_only;
 
 struct height_machine {
-    struct change change;    /* in progress */
     struct height_plan plan; /* what is, or was last, carried out */
     int64_t pause_ms;        /* after the latest change, which failed; 0: it did not */
     struct instant again;    /* no action is taken before this time */
     struct instant stands;   /* since when it has halted without upgrade-info.json; 0: it has not */
     bool tells;              /* the halted node has had a moment to send its last block */
-    bool only_restarts;      /* the change has no REINIT */
 };
 
 enum height_effect {
     HEIGHT_NOTHING,
     HEIGHT_WRITE, /* write upgrade-info.json for `plan`, because the node does not */
     HEIGHT_PASS,  /* the node has passed by what it asked for: note that in the tree */
-    HEIGHT_STEP,  /* the change's step; height_end_step() tells how it went */
+    /* These are asked of the node's owner, for machine->plan. */
+    HEIGHT_SWITCH,
+    HEIGHT_RESTART,
+    HEIGHT_START,
 };
 
 /* Returns whether upgrade-info.json was written by hand before its height, as `cosmovisor
@@ -113,16 +114,12 @@ bool height_is_by_hand(const struct height_facts *facts);
 /* Returns the upgrade that must be installed now, or a plan with height 0 if there is none. */
 struct height_plan height_find_due_plan(const struct height_facts *facts);
 
-/* Returns the next action: start a step of the switch, write upgrade-info.json, mark that file as
+/* Returns the next action: switch or restart the node, write upgrade-info.json, mark that file as
  * passed, or nothing. Call it whenever a fact might have changed, about once a second, and at
- * machine->again. */
+ * machine->again, but not while the owner is changing the node. */
 enum height_effect height_decide(struct height_machine *machine, const struct height_facts *facts);
 
-/* Advances the switch after a step has ended. Returns HEIGHT_STEP if another step follows. If the
- * switch has failed, it sets machine->again to the time of the retry. */
-enum height_effect height_end_step(struct height_machine *machine, struct instant now, bool ok);
-
-/* Returns whether a step is in progress or about to begin. Nothing else may touch the node then. */
-bool height_is_switching(const struct height_machine *machine);
+/* Takes the result of a change. After a failure it sets machine->again to the time of the retry. */
+void height_end_change(struct height_machine *machine, struct instant now, bool ok);
 
 #endif

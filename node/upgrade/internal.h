@@ -2,6 +2,7 @@
  * list.
  *
  *     upgrade.c      creates the state, and passes on events and the operator's commands
+ *     steps.c        passes on the steps that the owner of the node runs
  *     report.c       describes the present upgrade, in a sentence and as JSON
  *     confirmed.c    remembers which plan the operator has confirmed
  *     at_height.c    upgrades at a height, as cosmovisor does; height.h decides, and
@@ -124,9 +125,6 @@ uint64_t node_height_estimate_head(const struct agent *agent);
 void node_height_schedule_poll(struct agent *agent);
 /* Discards the node's last answer about its heights, and any open request. */
 void node_height_forget(struct agent *agent);
-/* Gives the upgrade sole control of the node, and marks the agent as suspended: it does nothing
- * else until it restarts. */
-void node_height_reserve_node(struct agent *agent);
 /* Counts an exit of the node after the plan's time, and tells the state machine if an attempt was
  * running. */
 void node_height_record_exit(struct agent *agent);
@@ -265,9 +263,17 @@ void at_height_close(struct agent *agent);
  * that binary. If the agent does not install it, it only tracks the plan and the halt. It runs
  * each second and when the timer `soon` fires. */
 void at_height_poll(void *agent);
-/* Handles the end of a step of the switch: begins the next one, or schedules a retry. */
-void at_height_on_step_ended(struct agent *agent, enum coord_step_kind step, bool ok,
-                             const char *text);
+/* Do what upgrade_prepare_step(), upgrade_note_step() and upgrade_end_change() say (steps.h). */
+MUST_CHECK bool at_height_prepare_step(struct agent *agent, struct node_step *step,
+                                       struct fault *fault);
+void at_height_note_step(struct agent *agent, enum coord_step_kind step);
+void at_height_end_change(struct agent *agent, bool ok, const char *text);
+
+/* Returns whether the owner of the node is running the steps of an upgrade at a height. */
+static inline bool at_height_is_switching(const struct agent *agent)
+{
+    return agent->owner.doing.cause == CAUSE_HEIGHT;
+}
 
 /* --- at_height_report.c --- */
 

@@ -165,5 +165,5 @@ const char *next_binary_get_target(const struct agent *agent)
 const struct request *next_binary_find_request(const struct agent *agent)
 {
     const char *target = agent->runtime ? next_binary_get_target(agent) : "";
-    return *target ? requests_find_latest(&agent->requests, target) : NULL;
+    return *target ? requests_find_latest(&agent->owner.requests, target) : NULL;
 }

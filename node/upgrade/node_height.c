@@ -26,20 +26,11 @@ static bool is_before_node_stop(enum ladder_state state)
     return state == LADDER_PREPARING || state == LADDER_READY || state == LADDER_HALTED;
 }
 
-/* Returns whether the node has been launched for an attempt, or is being started for it. */
-static bool is_attempt_launched(const struct halt *halt)
-{
-    enum ladder_state state = halt->core.memory.state;
-    return halt->agent->life.suspended &&
-           (state == LADDER_LAUNCHED || state == LADDER_ENROLLED || state == LADDER_PROVEN) &&
-           (halt->work.want == HALT_GOAL_NONE || halt->work.want == HALT_GOAL_STARTED);
-}
-
 /* Returns the milliseconds between two polls of the node, at most ASLEEP_MS. */
 static int64_t choose_poll_interval(const struct halt *halt)
 {
     const struct ladder_memory *m = &halt->core.memory;
-    if (is_attempt_launched(halt))
+    if (halt_is_launched(halt))
         return m->answered ? CALM_MS / 2 : HASTE_MS;
     if (halt->agent->life.suspended || !is_before_node_stop(m->state))
         return ASLEEP_MS;
@@ -224,7 +215,7 @@ static void on_status_answered(void *owner, const struct rpc_answer *answer)
         node->stored_ms = status.latest_time_ms;
         node->is_catching_up = status.catching_up;
         node->answered_ms = zclock_mono();
-        if (is_attempt_launched(&agent->upgrade->halt))
+        if (halt_is_launched(&agent->upgrade->halt))
             report_attempt_progress(&agent->upgrade->halt, &status);
         else if (is_before_node_stop(agent->upgrade->halt.core.memory.state))
             report_node_heights(&agent->upgrade->halt, &status);
@@ -279,7 +270,7 @@ static void on_poll_due(void *owner)
     bool due = !agent->life.suspended &&
                is_before_node_stop(agent->upgrade->halt.core.memory.state) &&
                choose_poll_interval(&agent->upgrade->halt) <= CALM_MS;
-    if (is_attempt_launched(&agent->upgrade->halt))
+    if (halt_is_launched(&agent->upgrade->halt))
         request_node_status(agent);
     else if (due && agent->runtime && runtime_health(agent->runtime) == RUNTIME_STARTING)
         report_halt_of_exiting_node(&agent->upgrade->halt);
@@ -298,18 +289,12 @@ void node_height_forget(struct agent *agent)
     node->is_silent = false;
 }
 
-void node_height_reserve_node(struct agent *agent)
-{
-    agent->node.holder = HELD_BY_UPGRADE;
-    agent->life.suspended = true;
-}
-
 void node_height_record_exit(struct agent *agent)
 {
     struct halt *halt = &agent->upgrade->halt;
     if (upgrade_now(agent).ms >= halt->kept.memory.plan.time.ms)
         agent->upgrade->node.falls++;
-    if (is_attempt_launched(&agent->upgrade->halt))
+    if (halt_is_launched(&agent->upgrade->halt))
         halt->event(halt, (struct ladder_event){.kind = LADDER_ENDED});
 }
 

@@ -105,18 +105,6 @@ static bool is_own_restart_due(const struct agent *agent, struct height proof)
     return out || (self >= turn.first && self < turn.end);
 }
 
-/* Takes the node for the upgrade, and starts the next step of the restart that opens the
- * mempool. */
-static void start_restart_step(struct halt *halt)
-{
-    const struct node_step next = {
-        .kind = halt->reopen.change.step, .version = "", .obeys_group = true};
-    struct fault fault;
-    halt->agent->node.holder = HELD_BY_UPGRADE;
-    if (!halt->agent->callbacks.node(halt->agent, &next, &fault))
-        reopen_on_step_ended(halt, false);
-}
-
 void reopen_restore_state(struct halt *halt)
 {
     const char *home = place_home(halt->agent->settings);
@@ -130,24 +118,21 @@ void reopen_restore_state(struct halt *halt)
 static bool can_open_mempool(struct halt *halt)
 {
     struct agent *agent = halt->agent;
-    struct halt_reopen *reopen = &halt->reopen;
     const char *home = place_home(agent->settings);
     struct fault fault;
     bool can =
         mempool_read_closed_until(home).n == 0 || mempool_close(home, agent->send.opens, &fault);
-    if (!can && !reopen->told)
+    if (!can && !halt->has_told_of_mempool)
         agent_say(agent, LEVEL_UNUSUAL, "%s: until then the node accepts no transactions",
                   fault.text);
-    reopen->told = !can;
+    halt->has_told_of_mempool = !can;
     return can;
 }
 
 void reopen_restart_if_due(struct halt *halt)
 {
     struct agent *agent = halt->agent;
-    struct halt_reopen *reopen = &halt->reopen;
-    if (agent->send.opens.n == 0 || reopen->change.step != STEP_NONE ||
-        !agent_is_following(agent) || !agent_node_is_free(agent) ||
+    if (agent->send.opens.n == 0 || !agent_is_following(agent) || !agent_node_is_free(agent) ||
         !is_own_restart_due(agent, agent->send.opens) || !group_allows_restart(agent) ||
         !can_open_mempool(halt))
         return;
@@ -155,46 +140,17 @@ void reopen_restart_if_due(struct halt *halt)
               "block %" PRIu64 " has made the new chain final: restarting the node once more, so "
               "that it accepts transactions again",
               agent->send.opens.n);
-    snprintf(reopen->target, sizeof reopen->target, "%s", runtime_target(agent->runtime));
-    reopen->change.step = STEP_STOP;
-    start_restart_step(halt);
+    agent->callbacks.ask(agent, CAUSE_SETTING, WANT_RELOAD);
 }
 
-/* Ends the restart that opens the mempool, and gives control of the node back to the ordinary
- * turns. A `stagger reboot --to` that waits for its turn gets its version back. */
-static void finish_restart(struct halt *halt)
+void reopen_write_setting(struct halt *halt)
 {
     struct agent *agent = halt->agent;
-    struct halt_reopen *reopen = &halt->reopen;
     struct fault fault;
-    reopen->change = (struct change){.step = STEP_NONE};
-    agent->node.holder = HELD_BY_TURN;
-    if (*reopen->target && !runtime_aim(agent->runtime, reopen->target, &fault))
-        agent_say(agent, LEVEL_BROKEN, "%s", fault.text);
-}
-
-void reopen_on_step_ended(struct halt *halt, bool ok)
-{
-    struct agent *agent = halt->agent;
-    struct halt_reopen *reopen = &halt->reopen;
-    const char *home = place_home(agent->settings);
-    struct fault fault;
-    if (reopen->change.step == STEP_STOP && !ok) {
-        reopen->change.step = STEP_START; /* its hooks undo what hooks.pre_stop has done */
-        start_restart_step(halt);
-        return;
-    }
-    if (reopen->change.step == STEP_START)
-        agent->send.opens = mempool_read_closed_until(home);
-    if (change_ended(&reopen->change, ok, CHANGE_NO_WAY_BACK) != CHANGE_STEPS) {
-        finish_restart(halt);
-        return;
-    }
-    if (!mempool_open(home, &fault)) /* which is all that there is to install */
+    if (!mempool_open(place_home(agent->settings), &fault))
         agent_say(agent, LEVEL_UNUSUAL, "%s: the node accepts no transactions until its next turn",
                   fault.text);
-    (void)change_ended(&reopen->change, true, CHANGE_NO_WAY_BACK);
-    start_restart_step(halt);
+    agent->callbacks.ended(agent, true, "");
 }
 
 /* --- status --- */

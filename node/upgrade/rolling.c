@@ -62,7 +62,7 @@ static bool has_missed_halt(struct agent *agent)
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     const struct query_plan *plan = get_latest_plan(agent);
     rolling->fallen = false;
-    if (!plan_is_past(agent, plan) || !agent->runtime || agent->node.holder != HELD_BY_TURN ||
+    if (!plan_is_past(agent, plan) || !agent->runtime || agent_is_upgrading(agent) ||
         strcmp(runtime_version(agent->runtime), plan->name) == 0)
         return false;
     const struct journal_upgrade *kept = &agent->upgrade->halt.kept;
@@ -71,13 +71,39 @@ static bool has_missed_halt(struct agent *agent)
     if (node_height_shows_halt(agent, chain_upgrade_time(plan)) &&
         agent->upgrade->node.stored + 1 < view_head(agent_view(agent)).n)
         return true;
-    rolling->fallen =
-        runtime_health(agent->runtime) == RUNTIME_STARTING && node_height_keeps_exiting(agent);
+    rolling->fallen = runtime_health(agent->runtime) == RUNTIME_STARTING &&
+                      node_height_keeps_exiting(agent) &&
+                      (!*agent->node.era_version ||
+                       strcmp(agent->node.era_version, runtime_version(agent->runtime)) != 0);
     return rolling->fallen;
+}
+
+/* Begins the era of a switch that the chain has passed, and notes the version with which this node
+ * has passed it too. That version has not missed the halt, whatever makes it exit later. */
+static void follow_era(struct agent *agent)
+{
+    struct upgrade_rolling *rolling = &agent->upgrade->rolling;
+    const struct query_plan *plan = get_latest_plan(agent);
+    const struct feed_own *own = agent_get_own_node(agent);
+    if (!plan_is_past(agent, plan) || !agent->runtime || agent_is_upgrading(agent))
+        return;
+    requests_enter_era(&agent->owner.requests, (uint64_t)plan->upgrade_time_s);
+    const struct view_pulse *pulse =
+        own->answers && own->latest.n > 2
+            ? view_pulse(agent_view(agent), height_before(own->latest, 2))
+            : NULL;
+    if (!pulse || pulse->time.ms < chain_upgrade_time(plan).ms || agent->node.step != STEP_NONE)
+        return;
+    agent_record_era_version(agent, runtime_version(agent->runtime));
+    if (rolling->stage != ROLLING_ASKED && strcmp(rolling->name, plan->name) == 0) {
+        rolling->name[0] = '\0';
+        save_rolling_state(agent);
+    }
 }
 
 void rolling_detect_missed_halt(struct agent *agent)
 {
+    follow_era(agent);
     snprintf(agent->node.missed, sizeof agent->node.missed, "%s",
              has_missed_halt(agent) ? get_latest_plan(agent)->name : "");
     upgrade_update_halted(agent);

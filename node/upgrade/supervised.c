@@ -143,7 +143,7 @@ void supervised_add_facts(struct agent *agent)
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     const struct switch_record *record = &at_height->record;
     struct height_facts *facts = &at_height->facts;
-    if (switch_record_is_unfinished(record) && !height_is_switching(&at_height->machine) &&
+    if (switch_record_is_unfinished(record) && !at_height_is_switching(agent) &&
         has_node_passed(agent))
         abandon_switch(agent);
     outdate_restored_request(agent);
@@ -193,7 +193,7 @@ bool supervised_begin_step(struct agent *agent, struct node_step *step, struct f
                                                          .started_ms = zclock_mono()};
         return true;
     }
-    if (step->kind == STEP_STOP && !at_height->machine.only_restarts)
+    if (step->kind == STEP_STOP && agent->owner.doing.goal == WANT_SWITCH)
         switch_record_begin(&record, plan);
     record.owes_start = true;
     step->backup = choose_backup(&record);
@@ -201,8 +201,8 @@ bool supervised_begin_step(struct agent *agent, struct node_step *step, struct f
         switch_record_begin_install(&record, versions_fingerprint(agent, plan->name));
     if (!sync_request(agent, fault) || !save_record(agent, &record, fault))
         return false;
-    step->version = *at_height->record.target ? at_height->record.target
-                                              : versions_get_target(agent, plan->name);
+    snprintf(step->version, sizeof step->version, "%s",
+             *record.target ? record.target : versions_get_target(agent, plan->name));
     return true;
 }
 
@@ -222,8 +222,8 @@ void supervised_end_step(struct agent *agent, enum coord_step_kind kind)
 bool supervised_awaits_target(const struct agent *agent)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    bool is_starting =
-        at_height->machine.change.step == STEP_START && *at_height->machine.plan.name;
+    bool is_starting = at_height_is_switching(agent) && agent->node.step == STEP_START &&
+                       *at_height->machine.plan.name;
     if (!at_height->is_supervised || agent->upgrade->program.kind == VERSIONS_IN_TREE ||
         !*at_height->plan.name || agent_is_in_maintenance(agent))
         return false;
@@ -242,7 +242,7 @@ bool supervised_request_target(struct agent *agent, const char *target, struct f
     if (!save_record(agent, &record, fault))
         return false;
     at_height->machine.again.ms = at_height->machine.pause_ms = 0;
-    if (at_height->machine.change.step == STEP_START)
+    if (at_height_is_switching(agent) && agent->node.step == STEP_START)
         runtime_hurry(agent->runtime);
     wake_set(at_height->soon, 0);
     return true;

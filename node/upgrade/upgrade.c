@@ -58,22 +58,6 @@ void upgrade_on_gossip(struct agent *agent, bool first)
     halt_on_gossip(&agent->upgrade->halt, first);
 }
 
-void upgrade_on_step_ended(struct agent *agent, enum coord_step_kind step, bool ok, bool late,
-                           const char *text)
-{
-    if (step == STEP_NONE && agent->upgrade->at_height.is_supervised)
-        wake_set(agent->upgrade->at_height.soon, 0);
-    else if (step == STEP_NONE && agent->upgrade->halt.on)
-        node_height_record_exit(agent);
-    else if (step != STEP_NONE && agent->life.suspended)
-        halt_steps_on_ended(&agent->upgrade->halt, step, ok, late);
-    else if (step != STEP_NONE && agent->upgrade->halt.reopen.change.step != STEP_NONE)
-        reopen_on_step_ended(&agent->upgrade->halt, ok);
-    else if (step != STEP_NONE)
-        at_height_on_step_ended(agent, step, ok, text);
-    agent_changed(agent);
-}
-
 /* --- the operator's commands --- */
 
 /* Saves the operator's `stagger upgrade go`, and lets the upgrade continue. */
@@ -164,8 +148,10 @@ static const char *dispatch_operator_command(struct agent *agent, enum ladder_co
 {
     struct halt *halt = &agent->upgrade->halt;
     const struct ladder_memory *m = &halt->core.memory;
-    if (command == LADDER_RETRY)
+    if (command == LADDER_RETRY) {
         halt->kept.placed = 0; /* there may be another program */
+        halt_lend_node(halt);
+    }
     halt->event(halt, (struct ladder_event){.kind = LADDER_OPERATOR, .command = command});
     bool has_left = ladder_is_follower(&halt->core) && m->left > m->attempt;
     if (command != LADDER_GIVE_UP || (m->given_up && m->stalled) || has_left)
@@ -187,28 +173,12 @@ static bool confirms_agreed_halt(const struct agent *agent, const char *word)
 static bool is_new_version_started(const struct agent *agent)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    const struct halt *halt = &agent->upgrade->halt;
-    enum ladder_state state = halt->core.memory.state;
     if (agent->life.suspended)
-        return (state == LADDER_LAUNCHED || state == LADDER_ENROLLED || state == LADDER_PROVEN) &&
-               (halt->work.want == HALT_GOAL_NONE || halt->work.want == HALT_GOAL_STARTED);
+        return halt_is_launched(&agent->upgrade->halt);
     return at_height->early ||
            (at_height->trial.plan.height > 0 &&
             at_height->trial.plan.height == at_height->plan.height &&
             (!switch_record_is_unfinished(&at_height->record) || agent->node.step == STEP_START));
-}
-
-/* Lets the node's new run be judged from scratch, and a step that has waited for it begin. */
-static void note_restart(struct agent *agent)
-{
-    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    node_height_forget(agent);
-    at_height->supervised = (struct supervised_node){.falls = runtime_falls(agent->runtime),
-                                                     .started_ms = zclock_mono()};
-    if (at_height->trial.plan.height > 0)
-        upgrade_trial_reset(agent);
-    if (agent->upgrade->halt.on)
-        wake_set(agent->upgrade->halt.work.soon, 0);
 }
 
 json_t *upgrade_refusal(const struct agent *agent, const char *word)
@@ -234,10 +204,6 @@ json_t *upgrade_refusal(const struct agent *agent, const char *word)
 
 json_t *upgrade_command(struct agent *agent, const char *word)
 {
-    if (strcmp(word, "restart") == 0) {
-        note_restart(agent);
-        return NULL;
-    }
     bool go = strcmp(word, "go") == 0;
     struct fault fault;
     if (strcmp(word, "cancel") == 0)

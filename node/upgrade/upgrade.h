@@ -9,13 +9,13 @@
  *     chain, view, node --> upgrade_poll() -----------+             +--> agent->callbacks: steps of
  *     other agents -------> upgrade_on_gossip() ------+--> state ---+    the node, a turn, gossip
  *     the operator -------> upgrade_command() --------+             +--> the journal, the history
- *     steps that ended ---> upgrade_on_step_ended() --+             +--> upgrade_json(): all outputs
+ *     steps that ended ---> upgrade_end_change() -----+             +--> upgrade_json(): all outputs
  *
  * What the methods share exists once: classifying the plan (plan.c), finding, downloading and
  * testing its binary (next_binary.c), detecting the halt (ladder_stands()), the status
  * (report.c), and the outcome (verdict.c).
  *
- * The upgrade controls the node while node.holder says so. All that must be known again after a
+ * They ask the owner of the node for what they need (steps.h). All that must be known again after a
  * crash is in the journal, or in the node's own tree and data. */
 #ifndef STAGGER_NODE_UPGRADE_H
 #define STAGGER_NODE_UPGRADE_H
@@ -42,13 +42,7 @@ void upgrade_poll(struct agent *agent);
 /* Handles new records from the other agents. `first` means that gossip has just begun. */
 void upgrade_on_gossip(struct agent *agent, bool first);
 
-/* Handles the end of a step of the node; STEP_NONE means that the node has exited by itself.
- * With `late`, the step ended because the journal cannot be written, and is requested again. */
-void upgrade_on_step_ended(struct agent *agent, enum coord_step_kind step, bool ok, bool late,
-                           const char *text);
-
-/* Runs the operator's command "go", "retry", "trust" or "give-up", and returns the answer.
- * "restart" only reports a restart without a turn, and has none. */
+/* Runs the operator's command "go", "retry", "trust" or "give-up", and returns the answer. */
 json_t *upgrade_command(struct agent *agent, const char *word);
 /* Returns the JSON refusal for the command `word` ("go", "retry", "trust" or "give-up"), or NULL if
  * it is allowed. "turn" stands for any command that needs a turn, which only a halt prevents,

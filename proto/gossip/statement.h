@@ -34,6 +34,7 @@ enum statement_missing {
     STATEMENT_NO_ROOM = 4,    /* disk space for the backup and the export */
     STATEMENT_UNVERIFIED = 8, /* the binary has no checksum; only a warning */
     STATEMENT_UNDECIDED = 16, /* the operator must identify a resource of the plan */
+    STATEMENT_NO_RETURN = 32, /* a remote signer keeps it from leaving an attempt; only a warning */
 };
 
 struct statement {

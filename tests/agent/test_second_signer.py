@@ -114,7 +114,7 @@ class Maintenance(Case):
         self.assert_stays_down(1)
         self.assertEqual(self.agent.command("unpause")[0], 0)
         self.await_signing()
-        self.assertFalse((self.agent.dir / "maintenance.json").exists())
+        self.assertNotIn("expected_ms", (self.agent.dir / "owner.json").read_text())
 
 
 class BlackHole(Case):

@@ -58,8 +58,8 @@ bool world_told(const struct member_world *w, const char *text)
 static const char *const tx_names[] = {"other", "join", "pause", "unpause", "activate"};
 static const char *const step_names[] = {"none", "stop", "reinitialise", "start", "restore"};
 static const char *const event_names[EVENT_KIND_COUNT] = {
-    "start",    "block", "included", "refused", "self", "node",   "runtime",
-    "operator", "plan",  "peers",    "store",   "time", "permit", "withdrawn",
+    "start", "block", "included", "refused", "self",   "node",      "runtime",  "operator",
+    "plan",  "peers", "store",    "time",    "permit", "withdrawn", "upgraded",
 };
 
 static void tell_send(struct member_world *w, const struct coord_effect *e)

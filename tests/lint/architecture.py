@@ -30,6 +30,10 @@ HALT = re.compile(r"\b(?:ladder|roll|statement|halt_summary|halt_summarize)(?:\b
 
 LED = re.compile(r"node/upgrade/(?:halt\w*|reopen|rehearse|voters)\.[ch]$")
 
+# Whatever stops, starts or changes the node, and the decision about it (coord/HOST.md).
+ACTS = re.compile(r"\b(?:runtime_(?:step|stop_at_once|upgrade|supervise|rest)|owner_decide)\(")
+OWNER = re.compile(r"node/(?:runtime/|agent/owner\.c$)")
+
 Read = Callable[[str], str]
 
 
@@ -108,6 +112,7 @@ def measures(paths: list[str], text_of: Read) -> list[tuple[str, int, int, list[
     own = sum(len(re.findall(r"\bstruct agent\b", csource.bare(text_of(path)))) for path in paths if LED.match(path))
     loose = [path for path in paths if re.match(r"proto/[^/]+$", path)]
     ways = {place.split(":")[0] for place in find_matching_lines(source, text_of, WAY) if not place.split(":")[0].endswith(".h")}
+    acts = find_matching_lines([path for path in paths if path.startswith("node/") and not OWNER.match(path)], text_of, ACTS)
     missed = uncaught(text_of(variants.LIST) or "")
     doors = wrong_doors(text_of("coord/README.md") or "", text_of)
     return [
@@ -123,6 +128,7 @@ def measures(paths: list[str], text_of: Read) -> list[tuple[str, int, int, list[
         ("lines of coord/ for broken variants", len(broken), 0, broken),
         ("files in no room of proto/", len(loose), 0, loose),
         ("ways to install a version, prove it and go back", len(ways), 1, sorted(ways)),
+        ("steps on the node that bypass its owner", len(acts), 0, acts),
         ("broken variants of turns that no unit test has to catch", len(missed), 0, missed),
         ("wrong doors to a new driver, a new chain and the simulated network", len(doors), 0, doors),
     ]

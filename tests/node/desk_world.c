@@ -11,6 +11,7 @@
 
 #include "node/agent/internal.h"
 #include "node/base/json_value.h"
+#include "node/upgrade/steps.h"
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/upgrade.h"
@@ -122,6 +123,16 @@ json_t *upgrade_command(struct agent *a, const char *word)
 }
 
 void agent_request_restart(struct agent *a)
+{
+    (void)a;
+}
+
+void agent_decide(struct agent *a)
+{
+    (void)a;
+}
+
+void upgrade_note_restart(struct agent *a)
 {
     (void)a;
 }

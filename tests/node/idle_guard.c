@@ -4,7 +4,7 @@
 #include "node/guard/guard.h"
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/target.h"
-#include "node/upgrade/upgrade.h"
+#include "node/upgrade/steps.h"
 
 enum coord_step_kind guard_begin_step(struct agent *a, enum coord_step_kind step)
 {
@@ -42,11 +42,6 @@ bool guard_signs_elsewhere(const struct agent *a)
 {
     (void)a;
     return false;
-}
-
-void guard_mark_maintenance(struct agent *a)
-{
-    (void)a;
 }
 
 void guard_note_switch(struct agent *a)
@@ -87,16 +82,64 @@ void agreed_take_start_answer(struct agent *a, enum start_answer answer, struct 
     (void)a, (void)answer, (void)why;
 }
 
-bool restart_take_step_end(struct agent *a, bool ok, const char *text)
+bool guard_is_node_seen_running(const struct agent *a)
 {
-    (void)a, (void)ok, (void)text;
+    (void)a;
     return false;
 }
 
-void upgrade_on_step_ended(struct agent *a, enum coord_step_kind step, bool ok, bool late,
-                           const char *text)
+bool guard_is_new_version_silent(const struct agent *a)
 {
-    (void)a, (void)step, (void)ok, (void)late, (void)text;
+    (void)a;
+    return false;
+}
+
+void restart_note_start(struct agent *a)
+{
+    (void)a;
+}
+
+void restart_note_step_end(struct agent *a, bool ok, const char *text)
+{
+    (void)a, (void)ok, (void)text;
+}
+
+void upgrade_add_sight(const struct agent *a, struct owner_sight *sight)
+{
+    (void)a, (void)sight;
+}
+
+bool upgrade_prepare_step(struct agent *a, struct node_step *step, struct fault *fault)
+{
+    (void)a, (void)step, (void)fault;
+    return false;
+}
+
+void upgrade_begin_work(struct agent *a)
+{
+    (void)a;
+}
+
+void upgrade_interrupt_work(struct agent *a)
+{
+    (void)a;
+}
+
+bool upgrade_note_step(struct agent *a)
+{
+    (void)a;
+    return true;
+}
+
+void upgrade_end_change(struct agent *a, const struct owner_change *change, bool ok, bool is_late,
+                        const char *text)
+{
+    (void)a, (void)change, (void)ok, (void)is_late, (void)text;
+}
+
+void upgrade_note_exit(struct agent *a)
+{
+    (void)a;
 }
 
 bool target_is_early(const struct agent *a, const char *target, char *text, size_t size)

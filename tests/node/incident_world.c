@@ -536,6 +536,11 @@ static void on_step(struct agent *agent, struct coord_event *event)
     agent->core = night.chain.core;
 }
 
+static void on_goal(struct agent *agent, enum owner_cause cause, enum owner_goal goal)
+{
+    owner_ask(&agent->owner, cause, goal);
+}
+
 static void on_change(struct agent *agent)
 {
     (void)agent;
@@ -548,8 +553,8 @@ static void start_agent(void)
     assert_non_null(agent);
     agent->settings = settings;
     agent->loop = loop;
-    agent->callbacks =
-        (struct agent_callbacks){.step = on_step, .changed = on_change, .accepts = agent_accepts};
+    agent->callbacks = (struct agent_callbacks){
+        .step = on_step, .ask = on_goal, .changed = on_change, .accepts = agent_accepts};
     agent->follow.stage = AGENT_RUNNING;
     agent->turn.started = agent->follow.ready = agent->self.known = true;
     agent->turn.policy = night.chain.setup.policy;

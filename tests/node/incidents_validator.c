@@ -299,11 +299,11 @@ static void run_failing_turn(void)
     wait_for_turn_state(COORD_DONE);
 }
 
-/* Reports what the runtime reports when an upgrade has installed its binary. */
+/* Reports what the owner of the node reports when an upgrade has installed its binary. */
 static void replace_version_by_upgrade(void)
 {
     world_fail_step(&night.chain, STEP_REINIT, 0);
-    agent_runtime_replaced(night.agent);
+    agent_event(night.agent, &(struct coord_event){.kind = EVENT_UPGRADED});
 }
 
 static void run_successful_turn_after_failure(void)

@@ -94,7 +94,7 @@ static void an_upgrade_needs_no_turn(void **state)
     (void)state;
     desk_blocks(40);
     assert_true(permit_recheck_before_stop(desk_agent) > 0);
-    desk_agent->node.holder = HELD_BY_UPGRADE;
+    desk_agent->owner.doing.cause = CAUSE_HEIGHT;
     assert_int_equal(permit_recheck_before_stop(desk_agent), 0);
 }
 

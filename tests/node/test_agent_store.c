@@ -159,6 +159,29 @@ void runtime_step(struct runtime *r, enum coord_step_kind step)
         unrecorded_step = step;
 }
 
+void runtime_stop_at_once(struct runtime *r)
+{
+    runtime_step(r, STEP_STOP);
+}
+
+bool runtime_is_starting(const struct runtime *r)
+{
+    (void)r;
+    return false;
+}
+
+bool runtime_waits_at_gate(const struct runtime *r)
+{
+    (void)r;
+    return false;
+}
+
+bool runtime_forget_way_back(struct runtime *r, struct fault *fault)
+{
+    (void)r, (void)fault;
+    return true;
+}
+
 void runtime_upgrade(struct runtime *r, enum coord_step_kind step, const char *version, bool back)
 {
     (void)r, (void)step, (void)version, (void)back;

@@ -279,7 +279,7 @@ static void a_switch_that_runs_is_neither_moved_nor_cancelled(void **state)
     (void)state;
     arm_node();
     record->stage = AGREED_HALTED;
-    agent->upgrade->at_height.machine.change.step = STEP_REINIT;
+    agent->owner.doing = (struct owner_change){.cause = CAUSE_HEIGHT, .step = OWNER_INSTALL};
     expect_prepare(HEIGHT + 100, "busy");
     json_t *refusal = agreed_refuse_cancel(agent);
     assert_non_null(strstr(in_text(refusal, "text"), "is being installed"));

@@ -1,4 +1,4 @@
-/* The requests outlast the agent in requests.json, and a damaged file costs only what is damaged. */
+/* The requests outlast the agent in owner.json, and a damaged file costs only what is damaged. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,7 +12,7 @@
 #include "node/state/state.h"
 
 #define FOLDER "/tmp/stagger-requests-XXXXXX"
-#define NAME "requests.json"
+#define NAME "owner.json"
 
 static char folder[sizeof FOLDER];
 static struct settings *settings;
@@ -45,7 +45,7 @@ static void load_from(const char *text)
 {
     struct fault fault;
     assert_true(file_save(folder, NAME, text, strlen(text), &fault));
-    agent_load_requests(agent);
+    agent_load_record(agent);
 }
 
 static void owner_and_outcome_outlast_the_agent(void **state)
@@ -54,10 +54,10 @@ static void owner_and_outcome_outlast_the_agent(void **state)
     uint64_t first = agent_accept_request(agent, REQUEST_OF_PLAN, REQUEST_INSTALL, "v \"2\"", true);
     uint64_t second =
         agent_accept_request(agent, REQUEST_OF_AGREED_HEIGHT, REQUEST_RESTART, "", true);
-    agent_load_requests(agent);
-    assert_int_equal(requests_find_latest(&agent->requests, "v \"2\"")->id, first);
-    assert_int_equal(requests_find(&agent->requests, first)->stage, REQUEST_REPLACED);
-    assert_true(requests_withdraw(&agent->requests, REQUEST_OF_AGREED_HEIGHT));
+    agent_load_record(agent);
+    assert_int_equal(requests_find_latest(&agent->owner.requests, "v \"2\"")->id, first);
+    assert_int_equal(requests_find(&agent->owner.requests, first)->stage, REQUEST_REPLACED);
+    assert_true(requests_withdraw(&agent->owner.requests, REQUEST_OF_AGREED_HEIGHT));
     assert_true(agent_accept_request(agent, REQUEST_OF_OPERATOR, REQUEST_RETURN, "v1", false) >
                 second);
 }
@@ -68,23 +68,23 @@ static void a_failed_write_is_repeated(void **state)
     assert_int_equal(rmdir(folder), 0);
     agent_accept_request(agent, REQUEST_OF_OPERATOR, REQUEST_INSTALL, "v2", true);
     assert_int_equal(mkdir(folder, 0700), 0);
-    agent_save_requests(agent);
-    agent_load_requests(agent);
-    assert_non_null(requests_find_latest(&agent->requests, "v2"));
+    agent_save_record(agent);
+    agent_load_record(agent);
+    assert_non_null(requests_find_latest(&agent->owner.requests, "v2"));
 }
 
 static void what_cannot_be_read_is_left_out(void **state)
 {
     (void)state;
     load_from("{\"version\":1,\"requests\":[{\"id\":");
-    assert_int_equal(agent->requests.count, 0);
+    assert_int_equal(agent->owner.requests.count, 0);
     load_from(
         "{\"version\":1,\"requests\":[7,"
         "{\"id\":2,\"owner\":\"plan\",\"kind\":\"install\",\"target\":\"v2\",\"stage\":\"failed\"},"
         "{\"id\":2,\"owner\":\"plan\",\"kind\":\"install\",\"target\":\"v2\",\"stage\":\"done\"},"
         "{\"id\":3,\"owner\":\"ladder\",\"kind\":\"install\",\"target\":\"v2\",\"stage\":\"done\"}]}");
-    assert_int_equal(agent->requests.count, 1);
-    assert_int_equal(requests_find_latest(&agent->requests, "v2")->stage, REQUEST_FAILED);
+    assert_int_equal(agent->owner.requests.count, 1);
+    assert_int_equal(requests_find_latest(&agent->owner.requests, "v2")->stage, REQUEST_FAILED);
 }
 
 int main(void)

@@ -367,12 +367,13 @@ static void waiting_step_blames_only_a_real_upgrade(void **state)
     attach_runtime();
     desk_agent->core.memory.state = COORD_OFFLINE;
     desk_agent->core.memory.errand = ERRAND_REBOOT;
-    desk_agent->core.memory.step = desk_agent->node.waits = STEP_STOP;
+    desk_agent->core.memory.step = STEP_STOP;
+    desk_agent->owner.wanted[CAUSE_TURN] = WANT_STOP;
     desk_agent->node.step = STEP_RESTORE;
     desk_agent->node.step_ms = zclock_mono();
     const char *code = status_compute(desk_agent).why.code;
     assert_true(!code || strcmp(code, "upgrade") != 0);
-    desk_agent->node.holder = HELD_BY_UPGRADE;
+    desk_agent->owner.doing.cause = CAUSE_HEIGHT;
     assert_string_equal(status_compute(desk_agent).why.code, "upgrade");
     runtime_destroy(&desk_agent->runtime, false);
     desk_end(state);

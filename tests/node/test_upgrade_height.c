@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "coord/owner.h"
 #include "node/home/upgrade_info.h"
 #include "node/upgrade/height.h"
 
@@ -34,6 +35,7 @@ struct world {
     uint32_t refusals;    /* how many installations fail first */
     /* The agent. */
     struct height_machine machine;
+    struct owner_record owner;
     int64_t now_ms;
     uint32_t points, crash_at[2]; /* the crash points passed; those at which it crashes, 0: none */
     uint32_t crashes, switches;
@@ -47,6 +49,7 @@ static bool pass_crash_point(struct world *w)
     if (w->points != w->crash_at[0] && w->points != w->crash_at[1])
         return false;
     w->machine = (struct height_machine){.pause_ms = 0};
+    w->owner = (struct owner_record){.owes_start = false};
     w->crashes++;
     return true;
 }
@@ -86,12 +89,11 @@ static void advance_node(struct world *w)
 
 /* --- the agent's effects, with a crash point after each part --- */
 
-/* Carries out the machine's current step (stop, install or start) in the world. Returns whether it
+/* Carries out the owner's current step (stop, install or start) in the world. Returns whether it
  * succeeds. */
-static bool perform_step(struct world *w, enum height_effect effect)
+static bool perform_step(struct world *w)
 {
-    enum coord_step_kind kind = w->machine.change.step;
-    assert_int_equal(effect, HEIGHT_STEP);
+    enum coord_step_kind kind = owner_get_driver_step(w->owner.doing.step);
     if (w->refusals > 0 && kind == STEP_REINIT)
         return w->refusals--, false;
     switch (kind) {
@@ -118,19 +120,23 @@ static bool perform_step(struct world *w, enum height_effect effect)
 /* Carries out an effect and those that follow from it, until none is left or the agent crashes. */
 static void perform_effects(struct world *w, enum height_effect effect)
 {
-    while (effect != HEIGHT_NOTHING) {
+    const struct owner_sight sight = {.is_turn_running = true};
+    if (effect == HEIGHT_WRITE || effect == HEIGHT_PASS) {
+        w->has_info_file = effect == HEIGHT_WRITE;
+        (void)pass_crash_point(w);
+    } else if (effect != HEIGHT_NOTHING) {
+        assert_int_equal(effect, HEIGHT_SWITCH);
+        owner_ask(&w->owner, CAUSE_HEIGHT, WANT_SWITCH);
+    }
+    while (owner_decide(&w->owner, &sight).verb == OWNER_BEGIN) {
         uint32_t crashes = w->crashes;
-        if (effect == HEIGHT_WRITE || effect == HEIGHT_PASS) {
-            w->has_info_file = effect == HEIGHT_WRITE;
-            (void)pass_crash_point(w);
-            return;
-        }
         if (pass_crash_point(w))
             return;
-        bool good = perform_step(w, effect);
+        bool good = perform_step(w);
         if (w->crashes != crashes || pass_crash_point(w))
             return;
-        effect = height_end_step(&w->machine, (struct instant){w->now_ms}, good);
+        if (owner_end_step(&w->owner, good))
+            height_end_change(&w->machine, (struct instant){w->now_ms}, good);
     }
 }
 
@@ -172,7 +178,7 @@ static void run_past_upgrade(struct world *w)
         advance_node(w);
         struct height_facts facts = observe_world(w);
         perform_effects(w, height_decide(&w->machine, &facts));
-        if (!w->up && !w->killed && !height_is_switching(&w->machine))
+        if (!w->up && !w->killed)
             start_node(w); /* the runtime keeps it running */
     }
 }
@@ -274,7 +280,7 @@ static void test_manual_upgrade_is_due_at_its_height(void **state)
     facts.stored = facts.applied = PLAN - 1;
     assert_int_equal(height_decide(&machine, &facts), HEIGHT_NOTHING);
     facts.stored = facts.applied = PLAN + 3;
-    assert_int_equal(height_decide(&machine, &facts), HEIGHT_STEP);
+    assert_int_equal(height_decide(&machine, &facts), HEIGHT_SWITCH);
     facts.there = false; /* it does not count as skipped while its binary is missing */
     machine = (struct height_machine){.pause_ms = 0};
     assert_int_equal(height_decide(&machine, &facts), HEIGHT_NOTHING);
@@ -349,12 +355,8 @@ static void test_current_version_can_be_reinstalled(void **state)
     struct height_facts facts = {.now = {1000}, .restart_plan = &trial, .node = HEIGHT_NODE_ENDS};
     struct height_machine machine = {.pause_ms = 0};
     (void)state;
-    assert_int_equal(height_decide(&machine, &facts), HEIGHT_STEP);
+    assert_int_equal(height_decide(&machine, &facts), HEIGHT_SWITCH);
     assert_string_equal(machine.plan.name, "v2");
-    assert_int_equal(height_end_step(&machine, facts.now, true), HEIGHT_STEP);
-    assert_int_equal(machine.change.step, STEP_REINIT);
-    assert_int_equal(height_end_step(&machine, facts.now, true), HEIGHT_STEP);
-    assert_int_equal(machine.change.step, STEP_START);
 }
 
 /* A patch that was linked by hand exits once, long after the chain's latest upgrade. That does not
@@ -401,14 +403,14 @@ static void test_stop_waits_briefly_for_peers(void **state)
     facts.now.ms += 199;
     assert_int_equal(height_decide(&machine, &facts), HEIGHT_NOTHING);
     facts.now.ms += 1;
-    assert_int_equal(height_decide(&machine, &facts), HEIGHT_STEP);
+    assert_int_equal(height_decide(&machine, &facts), HEIGHT_SWITCH);
     machine = (struct height_machine){.pause_ms = 0};
     facts.alone = true;
-    assert_int_equal(height_decide(&machine, &facts), HEIGHT_STEP);
+    assert_int_equal(height_decide(&machine, &facts), HEIGHT_SWITCH);
     machine = (struct height_machine){.pause_ms = 0};
     facts.alone = false;
     facts.node = HEIGHT_NODE_ENDS;
-    assert_int_equal(height_decide(&machine, &facts), HEIGHT_STEP);
+    assert_int_equal(height_decide(&machine, &facts), HEIGHT_SWITCH);
 }
 
 /* The plans of `cosmovisor add-batch-upgrade` come one after another, each when the previous one is

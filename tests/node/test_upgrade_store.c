@@ -41,6 +41,12 @@ static void ignore_agent_event(struct agent *a)
     (void)a;
 }
 
+/* Only notes the goal, as there is no node on which to carry it out. */
+static void note_goal(struct agent *a, enum owner_cause cause, enum owner_goal goal)
+{
+    owner_ask(&a->owner, cause, goal);
+}
+
 /* Creates an agent with the driver `command`, its upgrade state, and a journal on a simulated
  * disk. */
 static int set_up_agent(void **state)
@@ -54,6 +60,7 @@ static int set_up_agent(void **state)
     agent->settings = settings;
     agent->loop = zloop_new();
     agent->callbacks = (struct agent_callbacks){.step = agent_step,
+                                                .ask = note_goal,
                                                 .changed = ignore_agent_event,
                                                 .block = ignore_agent_event,
                                                 .announce = ignore_agent_event};
@@ -162,7 +169,7 @@ static void outcome_is_recorded_once_disk_works(void **state)
     assert_non_null(mkdtemp(dir));
     assert_int_equal(rmdir(dir), 0);
     assert_true(settings_read_flag(settings, SETTING_AGENT_DIR, dir, &fault));
-    node_height_reserve_node(agent);
+    agent->life.suspended = true;
     halt->on = halt->begun = true;
     snprintf(halt->kept.name, sizeof halt->kept.name, "v2");
     halt->core.memory = (struct ladder_memory){.state = LADDER_ENROLLED,
@@ -278,7 +285,7 @@ static struct ladder_memory *enter_upgrade_state(enum ladder_state state, uint64
 {
     struct halt *halt = &agent->upgrade->halt;
     set_voters(3);
-    node_height_reserve_node(agent);
+    agent->life.suspended = true;
     halt->begun = true;
     halt->core.memory = (struct ladder_memory){.state = state,
                                                .last = {100},
@@ -294,7 +301,6 @@ static void commands_are_refused_before_launch(void **state)
 {
     (void)state;
     struct ladder_memory *m = enter_upgrade_state(LADDER_READY, 0);
-    agent->node.holder = HELD_BY_TURN;
     agent->life.suspended = false;
     m->begun = m->launched = m->answered = false;
     expect_command_answer("give-up", COMMAND_REFUSED, "`stagger upgrade go`");

@@ -113,10 +113,7 @@ static void test_only_the_agents_own_stop_is_continued(void **state)
     facts.was_polled = false;
     assert_int_equal(height_decide(&machine, &facts), HEIGHT_NOTHING);
     facts.was_polled = true;
-    assert_int_equal(height_decide(&machine, &facts), HEIGHT_STEP);
-    assert_int_equal(machine.change.step, STEP_STOP);
-    assert_int_equal(height_end_step(&machine, facts.now, true), HEIGHT_STEP);
-    assert_int_equal(machine.change.step, STEP_REINIT);
+    assert_int_equal(height_decide(&machine, &facts), HEIGHT_SWITCH);
 }
 
 static void test_starts_and_restarts_install_nothing(void **state)
@@ -124,13 +121,9 @@ static void test_starts_and_restarts_install_nothing(void **state)
     struct height_machine machine = {.pause_ms = 0};
     struct height_facts facts = {.start_plan = &plan};
     (void)state;
-    assert_int_equal(height_decide(&machine, &facts), HEIGHT_STEP);
-    assert_int_equal(machine.change.step, STEP_START);
-    assert_int_equal(height_end_step(&machine, facts.now, true), HEIGHT_NOTHING);
+    assert_int_equal(height_decide(&machine, &facts), HEIGHT_START);
     facts = (struct height_facts){.restart_plan = &plan, .keeps_version = true};
-    assert_int_equal(height_decide(&machine, &facts), HEIGHT_STEP);
-    assert_int_equal(height_end_step(&machine, facts.now, true), HEIGHT_STEP);
-    assert_int_equal(machine.change.step, STEP_START);
+    assert_int_equal(height_decide(&machine, &facts), HEIGHT_RESTART);
 }
 
 int main(void)

@@ -32,8 +32,9 @@ def was_called_ready(host: HostRecord, upgrade: Upgrade) -> bool:
 
 
 def was_return_promised(voters: list[HostRecord], upgrade: Upgrade) -> bool:
-    """An agent with a remote signer tells its operator that it cannot return. The others count it, and have promised for it."""
-    return any(not find_last_word(host, upgrade).get("remote_signer") for host in voters)
+    """An agent with a remote signer tells its operator that it cannot return. The others have promised, unless they say so too."""
+    words = [find_last_word(host, upgrade) for host in voters]
+    return any(not word.get("remote_signer") and "cannot bring the network back" not in word.get("text", "") for word in words)
 
 
 def was_left_to_agent(history: NetworkHistory, host: HostRecord) -> bool:

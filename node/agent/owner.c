@@ -1,0 +1,334 @@
+/* Carries out what the owner of the node decides (coord/owner.h). No other file stops, starts,
+ * installs or restores the node: tests/lint/architecture.py checks that. */
+#include <assert.h>
+#include <string.h>
+
+#include "node/agent/internal.h"
+#include "node/agent/restart.h"
+#include "node/group/group.h"
+#include "node/guard/guard.h"
+#include "node/upgrade/steps.h"
+#include "node/upgrade/target.h"
+
+#define LAST_SIGNATURE_MS 1000
+
+/* --- a turn's step --- */
+
+/* Returns whether the validator's last signature might not have left the node yet. A node shows
+ * block H + 1 as soon as it has stored it, and only the next block proves that its vote has arrived.
+ * If none comes, a second is ten times what the gossip of votes takes. */
+static bool is_last_signature_due(const struct agent *agent)
+{
+    struct height pause = agent->core.memory.pause;
+    return pause.n > 0 && !agent_is_follower(agent) &&
+           view_head(agent_view(agent)).n < height_after(pause, 2).n;
+}
+
+void agent_begin_held_stop(struct agent *agent)
+{
+    wake_stop(agent->node.wake);
+    agent->node.held = false;
+    runtime_step(agent->runtime, agent->node.carried_step);
+}
+
+void agent_runtime_block(struct agent *agent)
+{
+    if (agent->node.held && !is_last_signature_due(agent))
+        agent_begin_held_stop(agent);
+}
+
+/* Makes the turn a plain restart if a plan has reserved its version since it was requested. */
+static void leave_version_to_plan(struct agent *agent)
+{
+    const char *target = runtime_target(agent->runtime);
+    char text[FAULT_MAX];
+    struct fault fault;
+    if (!*target || strcmp(target, runtime_installed(agent->runtime)) == 0 ||
+        !target_is_early(agent, target, text, sizeof text))
+        return;
+    agent_say(agent, LEVEL_UNUSUAL, "%s", text);
+    if (!runtime_aim_instead(agent->runtime, "", &fault))
+        agent_say(agent, LEVEL_BROKEN, "%s", fault.text);
+}
+
+static void begin_turn_step(struct agent *agent, enum coord_step_kind step)
+{
+    struct agent_node *node = &agent->node;
+    uint32_t attempts = agent->core.memory.attempts;
+    if (step == STEP_REINIT)
+        leave_version_to_plan(agent);
+    node->facts.plain = false;
+    node->carried_step = guard_begin_step(agent, step);
+    node->facts.attempt = attempts + 1;
+    node->held = step == STEP_STOP && is_last_signature_due(agent);
+    if (step == STEP_STOP) {
+        node->falls = runtime_falls(agent->runtime);
+        group_begin_stop(agent, false);
+    }
+    if (step == STEP_STOP && attempts == 0)
+        node->failure[0] = '\0'; /* of an earlier turn */
+    if (step == STEP_RESTORE && attempts == 0)
+        memcpy(node->cause, node->failure, sizeof node->cause);
+    if (node->held)
+        wake_set(node->wake, LAST_SIGNATURE_MS);
+    else
+        runtime_step(agent->runtime, node->carried_step);
+}
+
+/* --- a step that changes no version --- */
+
+static void begin_restart_step(struct agent *agent, enum coord_step_kind step)
+{
+    agent->node.facts.is_restart = true;
+    if (agent->owner.doing.cause == CAUSE_SETTING)
+        group_begin_stop(agent, false);
+    if (step == STEP_STOP && guard_signs_elsewhere(agent))
+        runtime_stop_at_once(agent->runtime);
+    else
+        runtime_step(agent->runtime, step);
+}
+
+/* --- an upgrade's step --- */
+
+/* Ends the trial and the turn's failure, because the upgrade replaces their version. */
+static void end_trial(struct agent *agent)
+{
+    guard_note_switch(agent);
+    agent_event(agent, &(struct coord_event){.kind = EVENT_UPGRADED});
+}
+
+/* Sets the version that an upgrade at a height installs. A further try keeps the first one's backup. */
+static bool aim_at_upgrade(struct agent *agent, const struct node_step *step, struct fault *fault)
+{
+    return step->backup == RUNTIME_BACKUP_SAME
+               ? runtime_aim_instead(agent->runtime, step->version, fault)
+               : runtime_aim(agent->runtime, step->version, fault);
+}
+
+/* Suspends the turns for an attempt. Its way back leads to the version that runs, unless that is on
+ * trial and has not worked yet. */
+static bool hand_node_to_ladder(struct agent *agent, const struct node_step *step,
+                                struct fault *fault)
+{
+    if (step->is_first && !guard_is_new_version_silent(agent) &&
+        !runtime_forget_way_back(agent->runtime, fault))
+        return false;
+    agent_event(agent, &(struct coord_event){.kind = EVENT_UPGRADED});
+    agent->callbacks.rest(agent);
+    return true;
+}
+
+static bool begin_upgrade_step(struct agent *agent, enum coord_step_kind kind, struct fault *fault)
+{
+    struct runtime_facts *facts = &agent->node.facts;
+    struct node_step step = {.kind = kind};
+    bool is_at_height = agent->owner.doing.cause == CAUSE_HEIGHT;
+    if (!upgrade_prepare_step(agent, &step, fault) ||
+        (is_at_height && kind == STEP_REINIT && !aim_at_upgrade(agent, &step, fault)))
+        return false;
+    if (!is_at_height && kind == STEP_STOP && !hand_node_to_ladder(agent, &step, fault))
+        return false;
+    requests_follow_upgrade(&agent->owner.requests, kind, step.version);
+    if (kind == STEP_REINIT) {
+        end_trial(agent);
+        guard_forget_failure_cause(agent);
+    }
+    if (kind == STEP_STOP)
+        group_begin_stop(agent, true);
+    snprintf(facts->plan, sizeof facts->plan, "%s", step.plan);
+    facts->is_switch = is_at_height;
+    facts->backup = step.backup;
+    facts->health = BACKUP_UNKNOWN;
+    facts->plain = step.plain;
+    facts->at_height = true;
+    if (is_at_height)
+        runtime_step(agent->runtime, kind);
+    else
+        runtime_upgrade(agent->runtime, kind, step.version, step.back);
+    return true;
+}
+
+/* --- the actions --- */
+
+/* NOLINTNEXTLINE(misc-no-recursion): a step that cannot begin ends its change, so that goes no deeper. */
+static void begin_step(struct agent *agent)
+{
+    const struct owner_change doing = agent->owner.doing;
+    enum coord_step_kind step = owner_get_driver_step(doing.step);
+    struct fault fault;
+    agent->node.step = agent->node.carried_step = step;
+    agent->node.step_ms = zclock_mono();
+    if (step == STEP_START && agent->owner.owes_start)
+        restart_note_start(agent);
+    if (step == STEP_NONE)
+        upgrade_begin_work(agent);
+    else if (doing.cause == CAUSE_TURN)
+        begin_turn_step(agent, step);
+    else if (doing.cause == CAUSE_RESTART || doing.cause == CAUSE_SETTING)
+        begin_restart_step(agent, step);
+    else if (!begin_upgrade_step(agent, step, &fault))
+        agent_end_step(agent, false, fault.text);
+}
+
+static void interrupt_step(struct agent *agent)
+{
+    upgrade_interrupt_work(agent);
+    runtime_hurry(agent->runtime);
+}
+
+/* Returns whether `cancel` would remove the queued restart, and touch nothing else. */
+static bool can_cancel_queued_turn(const struct coord_memory *m)
+{
+    if (m->errand == ERRAND_REBOOT)
+        return m->state != COORD_OFFLINE;
+    return m->later_ms > 0 && m->state != COORD_PAUSING && m->state != COORD_PAUSED;
+}
+
+/* Ends the queued installs of an earlier era. Their turn is cancelled, or else only restarts the node. */
+static bool end_outdated_requests(struct agent *agent)
+{
+    struct coord_event cancel = {.kind = EVENT_OPERATOR};
+    char target[RUNTIME_TARGET_MAX];
+    snprintf(target, sizeof target, "%s", runtime_target(agent->runtime));
+    if (!runtime_aim_instead(agent->runtime, "", NULL))
+        return false;
+    agent_say(agent, LEVEL_UNUSUAL,
+              "%.80s is not installed, since an upgrade has come before its turn: request it again "
+              "if it fits the upgraded chain",
+              *target ? target : "the previous version");
+    agent->guard.trial.record.wants_return = false;
+    cancel.operator.command = COMMAND_CANCEL;
+    if (requests_end_outdated(&agent->owner.requests) &&
+        can_cancel_queued_turn(&agent->core.memory))
+        agent_event(agent, &cancel);
+    return true;
+}
+
+static struct owner_sight gather_sight(const struct agent *agent)
+{
+    const struct coord_memory *turn = agent->life.suspended ? NULL : agent_find_turn_memory(agent);
+    bool is_in_maintenance = agent_is_in_maintenance(agent);
+    struct owner_sight sight = {.runs = is_in_maintenance && guard_is_node_seen_running(agent),
+                                .is_starting = runtime_is_starting(agent->runtime),
+                                .waits_at_gate = runtime_waits_at_gate(agent->runtime),
+                                .is_turn_running = agent->turn.started,
+                                .is_in_maintenance = is_in_maintenance,
+                                .is_turn_away = !agent_node_is_wanted(agent),
+                                .is_installing =
+                                    turn && turn->step == STEP_REINIT && turn->attempts > 0,
+                                .turn_step = turn ? turn->step : STEP_NONE};
+    upgrade_add_sight(agent, &sight);
+    return sight;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): see begin_step(). */
+void agent_decide_now(void *owner)
+{
+    struct agent *agent = owner;
+    struct owner_action action;
+    if (!agent->runtime)
+        return;
+    do {
+        const struct owner_sight sight = gather_sight(agent);
+        action = owner_decide(&agent->owner, &sight);
+    } while (action.verb == OWNER_END_REQUESTS && end_outdated_requests(agent));
+    agent_save_record(agent);
+    if (action.verb == OWNER_BEGIN)
+        begin_step(agent);
+    else if (action.verb == OWNER_INTERRUPT)
+        interrupt_step(agent);
+    else if (action.verb == OWNER_KEEP_UP)
+        runtime_supervise(agent->runtime);
+    else if (action.verb == OWNER_LEAVE_ALONE)
+        runtime_rest(agent->runtime);
+}
+
+void agent_decide(struct agent *agent)
+{
+    /* An attempt's first step stops the feed of blocks, which the caller might be using. */
+    if (agent->owner.wanted[CAUSE_LADDER] != WANT_NOTHING && agent->runtime)
+        wake_set(agent->node.decision, 0);
+    else
+        agent_decide_now(agent);
+}
+
+void agent_ask_owner(struct agent *agent, enum owner_cause cause, enum owner_goal goal)
+{
+    owner_ask(&agent->owner, cause, goal);
+    agent_decide(agent);
+}
+
+/* --- the end of a step --- */
+
+/* Returns whether the journal cannot be written. Such a disk fails steps too, which says nothing
+ * about the node or its version. They are asked for again when it has room. */
+static bool is_disk_at_fault(struct agent *agent, const char *text)
+{
+    if (!agent->journal)
+        return false;
+    journal_append_note(agent->journal, agent_now(), NOTE_PLAIN, text);
+    return !agent_sync(agent);
+}
+
+/* Tells the guard, the log and the status what the driver's step has done. */
+static void note_driver_step(struct agent *agent, bool ok, const char *text)
+{
+    struct agent_node *node = &agent->node;
+    enum coord_step_kind step = node->step, carried = node->carried_step;
+    node->step = node->carried_step = STEP_NONE;
+    node->percent = -1;
+    node->facts.is_switch = node->facts.is_restart = false;
+    node->facts.backup = RUNTIME_BACKUP_NEW;
+    guard_end_step(agent, carried, ok);
+    agent->guard.signing.was_stopped |= ok && step == STEP_STOP;
+    guard_poll_signing_state(agent, true);
+    agent_say(agent, ok ? LEVEL_INFO : LEVEL_UNUSUAL, "%s", text);
+    if (ok && step == STEP_RESTORE)
+        memcpy(node->failure, node->cause, sizeof node->failure);
+    if (ok && (carried == STEP_START || carried == STEP_RESTORE) && agent->turn.started)
+        agent_node_restarted(agent);
+}
+
+/* Tells the turn how its step has ended. If a rollback was only a start, because of an upgrade, the
+ * trial ends. Once that upgrade has ended it, the turn's failure no longer matters either. */
+static void tell_turn(struct agent *agent, struct coord_event event, enum coord_step_kind carried)
+{
+    bool was_barred =
+        event.runtime.ok && event.runtime.step == STEP_RESTORE && carried == STEP_START;
+    agent_event(agent, &event);
+    if (was_barred && agent->guard.trial.record.stage == TRIAL_NONE)
+        agent_event(agent, &(struct coord_event){.kind = EVENT_UPGRADED});
+    else if (was_barred)
+        guard_drop_trial(agent);
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): see begin_step(). */
+void agent_end_step(struct agent *agent, bool ok, const char *text)
+{
+    const struct owner_change done = agent->owner.doing;
+    enum coord_step_kind step = agent->node.step, carried = agent->node.carried_step;
+    bool is_withdrawn = step == STEP_STOP && done.cause != CAUSE_RESTART && group_end_stop(agent);
+    bool is_upgrade = done.cause == CAUSE_HEIGHT || done.cause == CAUSE_LADDER;
+    bool was_restarting = agent->owner.owes_start;
+    if (step != STEP_NONE)
+        note_driver_step(agent, ok, text);
+    bool is_late = !ok && step != STEP_NONE && is_disk_at_fault(agent, text);
+    if (done.cause == CAUSE_HEIGHT && step == STEP_START) /* no later turn leads back over it */
+        (void)!runtime_aim(agent->runtime, "", NULL);
+    if (is_upgrade && ok)
+        ok = upgrade_note_step(agent);
+    bool is_over = owner_end_step(&agent->owner, ok);
+    if (!ok && is_over && !is_late && !is_withdrawn)
+        text_fit(agent->node.failure, sizeof agent->node.failure, "%s", text);
+    if (was_restarting)
+        restart_note_step_end(agent, ok || !is_over || is_withdrawn, text);
+    if (is_over && is_upgrade)
+        upgrade_end_change(agent, &done, ok, is_late, text);
+    if (is_over && done.cause == CAUSE_TURN && !is_late)
+        tell_turn(agent,
+                  (struct coord_event){.kind = is_withdrawn ? EVENT_WITHDRAWN : EVENT_RUNTIME,
+                                       .runtime = {step, ok}},
+                  carried);
+    agent_decide_now(agent);
+    agent_changed(agent);
+}

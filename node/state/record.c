@@ -1,0 +1,147 @@
+/* Keeps what the owner of the node has to know again after a kill (coord/owner.h), as owner.json in
+ * agent.dir. It outlasts the journal, which a fork to a new chain id leaves behind.
+ *
+ *     {"version":1,"era":500,"era_version":"v2","owes_start":false,"lent":false,"held":false,
+ *      "maintenance":{"reason":"a new disk","expected_ms":600000},
+ *      "requests":[{"id":7,"owner":"operator","kind":"install","target":"v2","turn":true,"era":500,"stage":"done"}]} */
+#include <assert.h>
+#include <string.h>
+
+#include "node/base/json_value.h"
+#include "node/state/state.h"
+
+#define NAME "owner.json"
+
+static_assert(REQUEST_VERSION_MAX == RUNTIME_TARGET_MAX, "a request holds any version's name");
+
+static const char *const owners[REQUEST_OWNER_COUNT] = {"operator", "plan", "services",
+                                                        "agreed-height", "signing-state"};
+static const char *const kinds[REQUEST_KIND_COUNT] = {"restart", "install", "return"};
+static const char *const stages[REQUEST_STAGE_COUNT] = {
+    "waiting", "carried-out", "done", "failed", "cancelled", "replaced", "outdated"};
+
+/* Returns the index of `word`, or `count` if it is not in the list. */
+static unsigned find_word(const char *word, const char *const *words, unsigned count)
+{
+    unsigned i = 0;
+    while (i < count && strcmp(word, words[i]) != 0)
+        i++;
+    return i;
+}
+
+/* Reads one entry of the file. Returns false if this release does not understand it. */
+static bool parse_request(const json_t *entry, struct request *request)
+{
+    int64_t id = in_number(entry, "id");
+    const json_t *era = json_object_get(entry, "era");
+    *request = (struct request){
+        .id = (uint64_t)id,
+        .owner = find_word(in_text(entry, "owner"), owners, REQUEST_OWNER_COUNT),
+        .kind = find_word(in_text(entry, "kind"), kinds, REQUEST_KIND_COUNT),
+        .needs_turn = in_bool(entry, "turn"),
+        .era = json_is_integer(era) ? (uint64_t)json_integer_value(era) : REQUEST_ANY_ERA,
+        .stage = find_word(in_text(entry, "stage"), stages, REQUEST_STAGE_COUNT)};
+    text_fit(request->version, sizeof request->version, "%s", in_text(entry, "target"));
+    return id > 0 && request->owner < REQUEST_OWNER_COUNT && request->kind < REQUEST_KIND_COUNT &&
+           request->stage < REQUEST_STAGE_COUNT;
+}
+
+static void parse_requests(const json_t *file, struct requests *requests)
+{
+    const json_t *list = json_object_get(file, "requests");
+    uint64_t latest_id = 0;
+    *requests = (struct requests){.era = (uint64_t)in_number(file, "era")};
+    for (size_t i = 0; i < json_array_size(list) && requests->count < REQUESTS_MAX; i++) {
+        struct request request;
+        if (!parse_request(json_array_get(list, i), &request) || request.id <= latest_id)
+            continue;
+        requests->list[requests->count++] = request;
+        latest_id = request.id;
+    }
+}
+
+/* Returns a number that changes with each flag of the record. */
+static uint32_t combine_flags(const struct agent *agent)
+{
+    return (uint32_t)agent->owner.owes_start | (uint32_t)agent->owner.is_lent << 1 |
+           (uint32_t)agent->turn.kept.is_in_maintenance << 2 |
+           (uint32_t)agent->turn.kept.is_held << 3;
+}
+
+void agent_load_record(struct agent *agent)
+{
+    struct agent_node *node = &agent->node;
+    json_t *file = json_load(agent_dir(agent), NAME);
+    const json_t *maintenance = json_object_get(file, "maintenance");
+    parse_requests(file, &agent->owner.requests);
+    agent->owner.owes_start = in_bool(file, "owes_start");
+    agent->owner.is_lent = in_bool(file, "lent");
+    agent->turn.kept.is_held = in_bool(file, "held");
+    agent->turn.kept.is_in_maintenance = json_is_object(maintenance);
+    agent->turn.kept.expected_ms = in_number(maintenance, "expected_ms");
+    text_fit(agent->turn.reason, sizeof agent->turn.reason, "%s", in_text(maintenance, "reason"));
+    text_fit(node->era_version, sizeof node->era_version, "%s", in_text(file, "era_version"));
+    node->saved_flags = combine_flags(agent);
+    json_decref(file);
+}
+
+static json_t *build_requests_json(const struct requests *requests)
+{
+    json_t *list = json_array();
+    for (uint32_t i = 0; i < requests->count; i++) {
+        const struct request *request = &requests->list[i];
+        json_array_append_new(
+            list, json_pack("{s:o, s:s, s:s, s:o, s:b, s:o?, s:s}", "id", json_number(request->id),
+                            "owner", owners[request->owner], "kind", kinds[request->kind], "target",
+                            json_text(request->version), "turn", request->needs_turn, "era",
+                            request->era == REQUEST_ANY_ERA ? NULL : json_number(request->era),
+                            "stage", stages[request->stage]));
+    }
+    return list;
+}
+
+static json_t *build_record_json(const struct agent *agent)
+{
+    const struct owner_record *owner = &agent->owner;
+    json_t *maintenance = agent->turn.kept.is_in_maintenance
+                              ? json_pack("{s:o, s:I}", "reason", json_text(agent->turn.reason),
+                                          "expected_ms", (json_int_t)agent->turn.kept.expected_ms)
+                              : NULL;
+    return json_pack("{s:i, s:o, s:o, s:b, s:b, s:b, s:o?, s:o}", "version", 1, "era",
+                     json_number(owner->requests.era), "era_version",
+                     json_text(agent->node.era_version), "owes_start", owner->owes_start, "lent",
+                     owner->is_lent, "held", agent->turn.kept.is_held, "maintenance", maintenance,
+                     "requests", build_requests_json(&owner->requests));
+}
+
+void agent_save_record(struct agent *agent)
+{
+    bool *has_changed = &agent->owner.requests.has_changed;
+    if (agent->turn.started) {
+        agent->turn.kept.is_in_maintenance = agent_is_in_maintenance(agent);
+        agent->turn.kept.is_held = agent->core.memory.held;
+        agent->turn.kept.expected_ms = agent->core.memory.expected_ms;
+    }
+    *has_changed |= combine_flags(agent) != agent->node.saved_flags;
+    agent->node.saved_flags = combine_flags(agent);
+    if (*has_changed)
+        *has_changed = !json_save(agent_dir(agent), NAME, build_record_json(agent), NULL);
+}
+
+void agent_record_era_version(struct agent *agent, const char *version)
+{
+    char *field = agent->node.era_version;
+    agent->owner.requests.has_changed |= strcmp(field, version) != 0;
+    snprintf(field, RUNTIME_TARGET_MAX, "%s", version);
+    agent_save_record(agent);
+}
+
+uint64_t agent_accept_request(struct agent *agent, enum request_owner owner, enum request_kind kind,
+                              const char *version, bool needs_turn)
+{
+    struct request wanted = {.owner = owner, .kind = kind, .needs_turn = needs_turn};
+    text_fit(wanted.version, sizeof wanted.version, "%s", version);
+    uint64_t id = requests_accept(&agent->owner.requests, &wanted);
+    agent_save_record(agent);
+    return id;
+}
