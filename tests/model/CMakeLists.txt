@@ -10,6 +10,10 @@ add_dependencies(first group_search)
 stagger_command(test_group_search unit 120 group_search)
 stagger_command(test_group_search_all sweep 3600 group_search 5 1)
 
+stagger_fast_executable(owner_search owner_search.c stagger_coord)
+add_dependencies(first owner_search)
+stagger_command(test_owner_search unit 120 owner_search)
+
 if(STAGGER_LINTS) # once is enough, so in the builds with lints
     stagger_script(test_model model 300 PROPERTIES COST 20)
     stagger_script(test_model_all sweep 900)

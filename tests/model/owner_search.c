@@ -1,0 +1,359 @@
+/* Searches every order of events on a small simulated host for a step of the node's owner that
+ * breaks an invariant (coord/HOST.md). The agent can be killed at any moment, and any step can fail.
+ * From each state it also lets the accidents stop, and checks that all that was asked for ends. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "coord/owner.h"
+
+#define ACCIDENTS_MAX 2
+#define MOVES_MAX 200 /* in which a calm host has to come to rest */
+#define SEEN_SIZE (1u << 22)
+
+enum event {
+    /* These happen on a calm host too, in this order of preference. */
+    STEP_SUCCEEDS,
+    OPERATOR_UNPAUSES,
+    PARTS_ASK,
+    TURN_COMES,
+    CALM_COUNT,
+    /* These happen once. */
+    PATCH_IS_REQUESTED = CALM_COUNT,
+    RESTART_IS_REQUESTED,
+    SETTING_IS_DUE,
+    HEIGHT_COMES,
+    CHAIN_HALTS,
+    ATTEMPT_IS_ABANDONED,
+    OPERATOR_PAUSES,
+    OPERATOR_STOPS_NODE,
+    OPERATOR_LENDS_NODE,
+    /* These are accidents. */
+    STEP_FAILS,
+    AGENT_IS_KILLED,
+    HOST_BOOTS,
+    EVENT_COUNT,
+};
+
+struct host {
+    struct owner_record record;
+    enum coord_step_kind turn_step;
+    enum owner_goal ladder_goal; /* that the ladder's state needs */
+    uint32_t happened;           /* a bit for each event */
+    uint32_t accidents;
+    bool runs, is_in_maintenance, is_switch_due, is_setting_due, is_patch_queued;
+    bool is_suspended, is_launch_done, is_return, has_attempts_version;
+    bool is_kept_up;      /* a driver that is the node's parent would start it */
+    bool is_left_stopped; /* by a restart or a setting, which no other driver undoes */
+};
+
+static enum event path[MOVES_MAX * 2];
+static uint32_t depth;
+
+static void require(bool holds, const char *invariant)
+{
+    if (holds)
+        return;
+    printf("VIOLATION of %s: after the events", invariant);
+    for (uint32_t i = 0; i < depth; i++)
+        printf(" %d", (int)path[i]);
+    printf("\n");
+    exit(1);
+}
+
+static bool has_happened(const struct host *host, enum event event)
+{
+    return host->happened >> event & 1;
+}
+
+/* --- the agent --- */
+
+static struct owner_sight look(const struct host *host)
+{
+    enum coord_step_kind turn_step = host->is_suspended ? STEP_NONE : host->turn_step;
+    struct owner_sight sight = {.runs = host->runs,
+                                .is_starting = host->record.doing.step == OWNER_START,
+                                .is_turn_running = !host->is_suspended,
+                                .is_in_maintenance = host->is_in_maintenance,
+                                .is_turn_away = turn_step != STEP_NONE,
+                                .turn_step = turn_step,
+                                .is_return = host->is_return,
+                                .has_attempts_version = host->has_attempts_version};
+    if (host->is_suspended)
+        sight.ladder =
+            host->ladder_goal == WANT_LAUNCH ? OWNER_LADDER_LAUNCHED : OWNER_LADDER_HOLDS;
+    return sight;
+}
+
+/* Checks the step that begins. `was_held` says that a maintenance had the node down before it. */
+static void check_step(const struct host *host, bool was_held)
+{
+    const struct owner_change *doing = &host->record.doing;
+    enum owner_step step = doing->step;
+    bool changes_files = step != OWNER_STOP && step != OWNER_START &&
+                         !(step == OWNER_PUT_DATA && host->has_attempts_version);
+    bool is_turns =
+        doing->cause == CAUSE_TURN; /* its driver stops a node that a boot has started */
+    require(!changes_files || is_turns || !host->runs, "whole");
+    require(!was_held, "held-down");
+    require(!host->is_suspended || doing->cause == CAUSE_LADDER || step == OWNER_STOP, "one-chain");
+    require(!host->is_suspended || step != OWNER_START || host->has_attempts_version, "same-era");
+    require(step != OWNER_BUILD || !host->is_return || host->has_attempts_version, "same-era");
+    require(!is_turns || step != OWNER_INSTALL || !host->is_patch_queued ||
+                host->record.requests.list[0].era == host->record.requests.era,
+            "same-era");
+}
+
+static void decide(struct host *host)
+{
+    struct owner_action action;
+    bool was_held = host->is_in_maintenance && !host->runs && !host->record.is_lent;
+    bool was_busy = host->record.doing.step != OWNER_NO_STEP;
+    do {
+        const struct owner_sight sight = look(host);
+        action = owner_decide(&host->record, &sight);
+        if (action.verb == OWNER_END_REQUESTS)
+            host->is_patch_queued &= !requests_end_outdated(&host->record.requests);
+    } while (action.verb == OWNER_END_REQUESTS);
+    host->is_kept_up = action.verb == OWNER_KEEP_UP;
+    require(!host->is_kept_up || !(host->is_in_maintenance || host->is_suspended), "held-down");
+    require(!was_busy || action.verb == OWNER_WAIT || action.verb == OWNER_INTERRUPT, "whole");
+    if (action.verb != OWNER_BEGIN)
+        return;
+    host->is_suspended |= host->record.doing.cause == CAUSE_LADDER;
+    check_step(host, was_held);
+}
+
+/* Lets each part ask for what it still lacks, as it does after a failure or a kill. */
+static void ask_again(struct host *host)
+{
+    struct owner_record *record = &host->record;
+    if (host->turn_step != STEP_NONE && !host->is_suspended)
+        owner_ask(record, CAUSE_TURN, owner_goal_for_step(host->turn_step));
+    if (host->ladder_goal != WANT_NOTHING && !host->is_launch_done)
+        owner_ask(record, CAUSE_LADDER, host->ladder_goal);
+    if (host->is_switch_due)
+        owner_ask(record, CAUSE_HEIGHT, WANT_SWITCH);
+    if (host->is_setting_due)
+        owner_ask(record, CAUSE_SETTING, WANT_RELOAD);
+}
+
+static void apply_step(struct host *host, const struct owner_change *done)
+{
+    if (done->step == OWNER_STOP || done->step == OWNER_START) {
+        host->runs = done->step == OWNER_START;
+        host->is_left_stopped =
+            !host->runs && (done->cause == CAUSE_RESTART || done->cause == CAUSE_SETTING);
+    }
+    host->is_setting_due &= done->step != OWNER_WRITE_SETTING;
+    host->has_attempts_version |= done->step == OWNER_INSTALL && done->cause == CAUSE_LADDER;
+    if (done->step == OWNER_INSTALL && done->cause == CAUSE_TURN && host->is_patch_queued) {
+        host->is_patch_queued = false;
+        host->record.requests.list[0].stage = REQUEST_DONE;
+    }
+}
+
+/* Tells a part that its change has succeeded, and lets it ask for the next one. */
+static void report_success(struct host *host, const struct owner_change *done)
+{
+    static const enum coord_step_kind next[] = {
+        [STEP_STOP] = STEP_REINIT, [STEP_REINIT] = STEP_START, [STEP_START] = STEP_NONE};
+    host->is_switch_due &= done->cause != CAUSE_HEIGHT;
+    if (done->cause == CAUSE_TURN)
+        host->turn_step = next[host->turn_step];
+    if (done->cause == CAUSE_LADDER) {
+        host->is_launch_done = done->goal == WANT_LAUNCH;
+        host->ladder_goal = done->goal == WANT_STOP ? WANT_BUILD : WANT_LAUNCH;
+    }
+    if (done->cause == CAUSE_TURN || done->cause == CAUSE_LADDER)
+        ask_again(host);
+}
+
+static void end_step(struct host *host, bool ok)
+{
+    const struct owner_change done = host->record.doing;
+    if (ok)
+        apply_step(host, &done);
+    host->is_left_stopped &= ok || done.step != OWNER_START; /* status reports that failure */
+    host->is_launch_done &= done.cause != CAUSE_LADDER;
+    if (owner_end_step(&host->record, ok) && ok)
+        report_success(host, &done);
+}
+
+static void kill_agent(struct host *host)
+{
+    struct owner_record *record = &host->record;
+    memset(record->wanted, 0, sizeof record->wanted);
+    memset(&record->doing, 0, sizeof record->doing);
+    record->is_stopped = host->is_launch_done = false;
+    host->is_suspended = host->ladder_goal != WANT_NOTHING;
+    ask_again(host);
+}
+
+/* --- events --- */
+
+static bool has_work(const struct host *host)
+{
+    if (host->ladder_goal != WANT_NOTHING)
+        return !host->is_launch_done;
+    return host->turn_step != STEP_NONE || host->is_switch_due || host->is_setting_due;
+}
+
+static bool is_possible(const struct host *host, enum event event)
+{
+    bool is_busy = host->record.doing.step != OWNER_NO_STEP;
+    bool has_halted = host->ladder_goal != WANT_NOTHING;
+    bool is_free = !has_halted && !host->is_in_maintenance && host->turn_step == STEP_NONE;
+    const bool possible[EVENT_COUNT] = {
+        [STEP_SUCCEEDS] = is_busy,
+        [OPERATOR_UNPAUSES] = host->is_in_maintenance,
+        [PARTS_ASK] = !is_busy && has_work(host),
+        [TURN_COMES] = is_free && host->is_patch_queued,
+        [PATCH_IS_REQUESTED] = !has_halted,
+        [RESTART_IS_REQUESTED] = !host->is_in_maintenance && (!has_halted || host->is_launch_done),
+        [SETTING_IS_DUE] = !has_halted,
+        [HEIGHT_COMES] = !has_halted,
+        [CHAIN_HALTS] = !has_happened(host, HEIGHT_COMES),
+        [ATTEMPT_IS_ABANDONED] = host->is_suspended && host->ladder_goal != WANT_STOP,
+        [OPERATOR_PAUSES] = is_free && !is_busy,
+        [OPERATOR_STOPS_NODE] = host->is_in_maintenance && !is_busy,
+        [OPERATOR_LENDS_NODE] = host->is_in_maintenance && has_halted,
+        [STEP_FAILS] = is_busy,
+        [AGENT_IS_KILLED] = true,
+        [HOST_BOOTS] = !host->runs};
+    if (event >= STEP_FAILS)
+        return possible[event] && host->accidents < ACCIDENTS_MAX;
+    return possible[event] && (event < CALM_COUNT || !has_happened(host, event));
+}
+
+static void apply_ladder_event(struct host *host, enum event event)
+{
+    host->is_return = event == ATTEMPT_IS_ABANDONED;
+    host->has_attempts_version = host->is_launch_done = false;
+    host->ladder_goal = WANT_STOP;
+    owner_ask(&host->record, CAUSE_LADDER, WANT_STOP);
+}
+
+static void apply_event(struct host *host, enum event event)
+{
+    const struct request patch = {.kind = REQUEST_INSTALL, .version = "v1.1", .needs_turn = true};
+    struct owner_record *record = &host->record;
+    path[depth++] = event;
+    host->happened |= (uint32_t)(event >= CALM_COUNT && event < STEP_FAILS) << event;
+    host->accidents += event >= STEP_FAILS;
+    host->is_setting_due |= event == SETTING_IS_DUE;
+    host->is_switch_due |= event == HEIGHT_COMES;
+    host->is_patch_queued |= event == PATCH_IS_REQUESTED;
+    host->is_in_maintenance ^= event == OPERATOR_PAUSES || event == OPERATOR_UNPAUSES;
+    host->runs = event == HOST_BOOTS || (host->runs && event != OPERATOR_STOPS_NODE);
+    host->is_left_stopped &= !host->runs && event != OPERATOR_PAUSES;
+    record->is_lent |= event == OPERATOR_LENDS_NODE;
+    if (event == TURN_COMES)
+        host->turn_step = STEP_STOP;
+    if (event == STEP_SUCCEEDS || event == STEP_FAILS)
+        end_step(host, event == STEP_SUCCEEDS);
+    else if (event == PARTS_ASK || event == TURN_COMES)
+        ask_again(host);
+    else if (event == PATCH_IS_REQUESTED)
+        (void)requests_accept(&record->requests, &patch);
+    else if (event == RESTART_IS_REQUESTED)
+        owner_ask(record, CAUSE_RESTART, WANT_STOP);
+    else if (event == HEIGHT_COMES)
+        requests_enter_era(&record->requests, 500);
+    else if (event == CHAIN_HALTS || event == ATTEMPT_IS_ABANDONED)
+        apply_ladder_event(host, event);
+    else if (event == AGENT_IS_KILLED || event == HOST_BOOTS)
+        kill_agent(host);
+    decide(host);
+}
+
+/* --- the search --- */
+
+/* Runs a copy of the host without further accidents, and checks how it comes to rest. */
+static void check_that_requests_end(struct host host)
+{
+    uint32_t depth_before = depth;
+    for (enum event event = 0; event < CALM_COUNT;) {
+        require(depth < depth_before + MOVES_MAX, "requests-end");
+        if (is_possible(&host, event)) {
+            apply_event(&host, event);
+            event = 0;
+        } else {
+            event++;
+        }
+    }
+    require(!owner_is_restarting(&host.record) && !host.is_left_stopped, "requests-end");
+    require(host.runs || host.is_kept_up || has_happened(&host, OPERATOR_STOPS_NODE),
+            "requests-end");
+    depth = depth_before;
+}
+
+/* Returns whether the state is new. It is known by a hash of its fields. */
+static bool remember(const struct host *host, uint32_t *count)
+{
+    static uint64_t seen[SEEN_SIZE];
+    const struct owner_record *record = &host->record;
+    const struct owner_change *doing = &record->doing;
+    const uint64_t fields[] = {record->requests.list[0].era,
+                               record->requests.list[0].stage,
+                               record->owes_start,
+                               record->is_lent,
+                               record->is_stopped,
+                               record->wanted[CAUSE_LADDER],
+                               record->wanted[CAUSE_RESTART],
+                               record->wanted[CAUSE_TURN],
+                               doing->cause,
+                               doing->goal,
+                               doing->step,
+                               doing->steps_left,
+                               doing->is_interrupted,
+                               host->turn_step,
+                               host->ladder_goal,
+                               host->happened,
+                               host->accidents,
+                               host->runs,
+                               host->is_in_maintenance,
+                               host->is_switch_due,
+                               host->is_setting_due,
+                               host->is_patch_queued,
+                               host->is_suspended,
+                               host->is_launch_done,
+                               host->has_attempts_version,
+                               host->is_left_stopped};
+    uint64_t hash = 1;
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+        hash = ((hash ^ hash >> 29) + fields[i]) * UINT64_C(0x9e3779b97f4a7c15);
+    size_t slot = (size_t)(hash >> 42);
+    while (seen[slot] != 0 && seen[slot] != (hash | 1))
+        slot = (slot + 1) % SEEN_SIZE;
+    if (seen[slot] != 0)
+        return false;
+    seen[slot] = hash | 1;
+    require(++*count < SEEN_SIZE / 2, "search-size");
+    return true;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): the depth is checked. */
+static void explore(const struct host *host, uint32_t *count)
+{
+    if (!remember(host, count))
+        return;
+    require(depth < MOVES_MAX - 1, "search-depth");
+    check_that_requests_end(*host);
+    for (enum event event = 0; event < EVENT_COUNT; event++) {
+        if (!is_possible(host, event))
+            continue;
+        struct host next = *host;
+        apply_event(&next, event);
+        explore(&next, count);
+        depth--;
+    }
+}
+
+int main(void)
+{
+    uint32_t count = 0;
+    explore(&(struct host){.runs = true, .is_kept_up = true}, &count);
+    printf("%u states\n", (unsigned)count);
+    return 0;
+}
