@@ -384,6 +384,7 @@ static void tear_down_agent(void)
     struct settings *settings = (struct settings *)agent->settings;
     wake_destroy(&agent->turn.wake);
     wake_destroy(&agent->node.wake);
+    wake_destroy(&agent->node.decision);
     services_destroy(&agent->node.services);
     zloop_destroy(&agent->loop);
     journal_close(&agent->journal);
