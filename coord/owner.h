@@ -59,7 +59,7 @@ enum owner_step {
     OWNER_STEP_COUNT,
 };
 
-/* The change in progress. All zero if there is none. */
+/* The change in progress. All zero between two changes. */
 struct owner_change {
     enum owner_cause cause;
     enum owner_goal goal;

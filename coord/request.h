@@ -73,7 +73,7 @@ uint64_t requests_accept(struct requests *requests, const struct request *wanted
  * request by this, so that the caller has to cancel it. */
 bool requests_withdraw(struct requests *requests, enum request_owner owner);
 
-/* Takes note that the node has reached this upgrade. 0 stands for no news. */
+/* Takes note that the node has reached this upgrade. An era of 0 is ignored. */
 void requests_enter_era(struct requests *requests, uint64_t era);
 
 /* Returns whether a request to change the version has waited since an earlier era. */

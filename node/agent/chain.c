@@ -146,7 +146,7 @@ void agent_tell_node(struct agent *agent)
         return;
     agent->queries.node_asked_ms = 0;
     if (event.node.reachable && (!agent->core.node.reachable ||
-                                 agent->core.node.is_upgrading)) /* the comparison is of before */
+                                 agent->core.node.is_upgrading)) /* the comparison is outdated */
         chain_compare(agent->chain, NULL, NULL);
     agent_event(agent, &event);
 }

@@ -414,7 +414,7 @@ static void update_trial_from_turn(struct agent *agent)
     }
 }
 
-/* Begins a new era once the chain has reached an upgrade's height, whoever installs that upgrade. */
+/* Begins a new era once the chain has reached an upgrade's height, even if it is installed by hand. */
 static void enter_era_if_reached(struct agent *agent)
 {
     if (has_reached_upgrade(agent) && !settings_chain(agent->settings)->plans_have_time)

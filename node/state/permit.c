@@ -114,7 +114,7 @@ static bool is_node_needed(const struct agent *agent)
 int64_t permit_recheck_before_stop(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
-    bool upgrade = agent_upgrade_has_node(agent); /* nobody goes on without it */
+    bool upgrade = agent_upgrade_has_node(agent); /* no node continues without it */
     bool needs_permit =
         agent_is_follower(agent) || (agent->follow.boundaries && is_node_needed(agent));
     bool free = !needs_permit || upgrade || m->forced;

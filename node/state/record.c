@@ -1,5 +1,5 @@
 /* Keeps what the owner of the node has to know again after a kill (coord/owner.h), as owner.json in
- * agent.dir. It outlasts the journal, which a fork to a new chain id leaves behind.
+ * agent.dir. It outlasts the journal, which starts afresh after a fork to a new chain id.
  *
  *     {"version":1,"era":500,"era_version":"v2","owes_start":false,"lent":false,"held":false,
  *      "maintenance":{"reason":"a new disk","expected_ms":600000},

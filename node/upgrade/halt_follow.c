@@ -1,9 +1,9 @@
 /* Lets a node that is not a validator follow a rollback. It takes no part in gossip, so it cannot
  * hear that the validators have abandoned an attempt. But the old chain then starts again from a
  * genesis, at a height that everyone can compute, and the nodes of chain.others show that block.
- * Validators behind this node cannot make it alone, so it is enough that one of them waits for it.
+ * Validators that need this sentry cannot make it alone, so it is enough that one waits for it.
  *
- *     block --(there is none)--> status --(it has no block at all)--> consensus_state */
+ *     block --(it is missing)--> status --(it has no block at all)--> consensus_state */
 #include <inttypes.h>
 #include <string.h>
 
