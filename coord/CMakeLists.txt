@@ -20,6 +20,7 @@ add_library(stagger_coord STATIC
     owner.c
     reopen.c
     request.c
+    era.c
     roll.c
     rules.c
     say.c

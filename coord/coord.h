@@ -134,6 +134,9 @@ struct coord_policy {
     /* The node is a member of a group (group.h), so the agent stops it for a maintenance too. */
     bool in_group;
     bool group_withholds; /* no turn begins now, not even one that needs no permit */
+    /* A signature ends no maintenance while the node is down, and a node that has just started is not
+     * mute. False only in older journals. */
+    bool heeds_node;
 };
 
 struct coord_policy coord_policy_default(void);

@@ -16,6 +16,7 @@ static const char *const explanations[BECAUSE_COUNT] = {
     [BECAUSE_RESTART] = "a restart without a turn is asked for",
     [BECAUSE_TURN] = "the turn has come",
     [BECAUSE_SETTING] = "the node has to load a setting",
+    [BECAUSE_NODE_IS_STUCK] = "nothing else would restart the node",
     [BECAUSE_START_IS_OWED] = "the agent has stopped the node",
     [BECAUSE_NOTHING_IS_ASKED] = "nothing is asked of the node",
 };
@@ -24,6 +25,13 @@ const char *owner_explain(enum owner_reason reason)
 {
     assert((unsigned)reason < BECAUSE_COUNT);
     return explanations[reason];
+}
+
+const char *owner_name_step(enum owner_step step)
+{
+    static const char *const names[OWNER_STEP_COUNT] = {
+        "none", "stop", "put data", "install", "build", "restore", "write setting", "start"};
+    return names[step];
 }
 
 enum owner_goal owner_goal_for_step(enum coord_step_kind step)
@@ -48,6 +56,18 @@ enum coord_step_kind owner_get_driver_step(enum owner_step step)
 bool owner_is_restarting(const struct owner_record *record)
 {
     return record->wanted[CAUSE_RESTART] != WANT_NOTHING || record->owes_start;
+}
+
+bool owner_is_upgrade(const struct owner_change *change)
+{
+    return change->cause == CAUSE_HEIGHT || change->cause == CAUSE_LADDER;
+}
+
+bool owner_covers_routine(const struct owner_sight *sight, enum owner_routine routine)
+{
+    if (routine == ROUTINE_RESTART)
+        return sight->is_return_queued;
+    return sight->is_in_maintenance && !sight->ends_with_boot && !sight->runs;
 }
 
 void owner_ask(struct owner_record *record, enum owner_cause cause, enum owner_goal goal)
@@ -148,6 +168,8 @@ static enum owner_reason find_interruption(const struct owner_record *record,
         return BECAUSE_START_YIELDS;
     if (is_start && doing->cause == CAUSE_RESTART && turn != WANT_NOTHING && turn != WANT_START)
         return BECAUSE_START_YIELDS;
+    if (is_start && doing->cause == CAUSE_HEIGHT && record->wanted[CAUSE_HEIGHT] == WANT_SWITCH)
+        return BECAUSE_START_YIELDS;
     return BECAUSE_STEP_IN_PROGRESS;
 }
 
@@ -194,13 +216,25 @@ static struct owner_action decide_for_ladder(struct owner_record *record,
     return action;
 }
 
-/* --- rules 4 to 8: while the chain runs --- */
+/* --- rules 4 to 9: while the chain runs --- */
 
 /* Returns whether a queued install has to end before the turn can carry it out. One that has begun
  * is finished or rolled back like any other. */
 static bool has_outdated_request(const struct owner_record *record, const struct owner_sight *sight)
 {
     return requests_have_outdated(&record->requests) && !sight->is_installing;
+}
+
+/* Restarts a stuck node as it is, so that a version on trial keeps its way back. */
+static struct owner_action restart_stuck_node(struct owner_record *record,
+                                              const struct owner_sight *sight)
+{
+    enum owner_goal goal = sight->runs ? WANT_STOP : WANT_START;
+    record->owes_start = true;
+    record->doing =
+        (struct owner_change){.goal = goal, .steps_left = list_steps(record, sight, goal)};
+    record->doing.cause = CAUSE_RESTART;
+    return begin_next_step(record, BECAUSE_NODE_IS_STUCK);
 }
 
 /* Starts a node that a restart has stopped, unless the turn or the operator has taken it since. */
@@ -217,6 +251,8 @@ static struct owner_action decide_without_goal(struct owner_record *record,
     }
     if (sight->is_in_maintenance)
         return (struct owner_action){OWNER_LEAVE_ALONE, BECAUSE_MAINTENANCE};
+    if (sight->is_stuck && !sight->is_turn_away)
+        return restart_stuck_node(record, sight);
     return sight->is_turn_away ? (struct owner_action){OWNER_LEAVE_ALONE, BECAUSE_TURN}
                                : (struct owner_action){OWNER_KEEP_UP, BECAUSE_NOTHING_IS_ASKED};
 }

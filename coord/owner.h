@@ -19,6 +19,7 @@
 #define STAGGER_COORD_OWNER_H
 
 #include "coord/request.h"
+#include "coord/era.h"
 
 /* Who wants something of the node. */
 enum owner_cause {
@@ -71,6 +72,7 @@ struct owner_change {
 struct owner_record {
     /* These outlast the agent. */
     struct requests requests;
+    struct era_versions versions;
     bool owes_start; /* a restart has begun to stop the node, and nothing has started it since */
     bool is_lent;    /* the node is in maintenance, and the ladder can start it once */
     /* These do not: after a kill, each part asks again. */
@@ -88,11 +90,14 @@ enum owner_ladder {
 struct owner_sight {
     /* the node */
     bool runs;
+    bool is_stuck; /* it has halted or crashed, and because of the agent nothing else restarts it */
     bool is_starting;   /* the step in progress has changed all that it will, and starts the node */
     bool waits_at_gate; /* it waits for start_decide(), or for another agent of this host */
     /* the turn */
     bool is_turn_running; /* it takes events */
     bool is_in_maintenance;
+    bool ends_with_boot;            /* that maintenance */
+    bool is_return_queued;          /* to the previous version */
     bool is_turn_away;              /* it has taken the node down, and decides when that starts */
     bool is_installing;             /* a part of its version might be installed */
     enum coord_step_kind turn_step; /* whose result it waits for */
@@ -122,6 +127,7 @@ enum owner_reason {
     BECAUSE_RESTART,
     BECAUSE_TURN,
     BECAUSE_SETTING,
+    BECAUSE_NODE_IS_STUCK,
     BECAUSE_START_IS_OWED,
     BECAUSE_NOTHING_IS_ASKED,
     BECAUSE_COUNT,
@@ -148,8 +154,19 @@ struct owner_action owner_decide(struct owner_record *record, const struct owner
  * has asked for it is to be told the result. It is not if its goal has changed or is tried again. */
 bool owner_end_step(struct owner_record *record, bool ok);
 
+/* Returns whether the change takes the node across an upgrade, which ends a trial and its way back. */
+bool owner_is_upgrade(const struct owner_change *change);
+
+/* What timers and scripts ask for, without knowing what a person has asked for before. */
+enum owner_routine { ROUTINE_RESTART, ROUTINE_PAUSE_UNTIL_BOOT };
+
+/* Returns whether an earlier request covers this one, which must then leave it as it is. */
+bool owner_covers_routine(const struct owner_sight *sight, enum owner_routine routine);
+
 /* Returns whether a restart without a turn is asked for, or has not started the node yet. */
 bool owner_is_restarting(const struct owner_record *record);
+
+const char *owner_name_step(enum owner_step step);
 
 /* Returns the reason as a clause, such as "the node is stopped for maintenance". */
 const char *owner_explain(enum owner_reason reason);

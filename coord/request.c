@@ -80,7 +80,7 @@ uint64_t requests_accept(struct requests *requests, const struct request *wanted
         const struct request *known = &requests->list[i];
         if (known->stage == REQUEST_WAITING && known->owner == wanted->owner &&
             known->kind == wanted->kind && known->needs_turn == wanted->needs_turn &&
-            strcmp(known->version, wanted->version) == 0)
+            known->is_forced == wanted->is_forced && strcmp(known->version, wanted->version) == 0)
             return known->id;
         latest_id = known->id;
     }
@@ -236,4 +236,15 @@ const struct request *requests_find_latest(const struct requests *requests, cons
         if (strcmp(requests->list[i - 1].version, version) == 0)
             return &requests->list[i - 1];
     return NULL;
+}
+
+bool requests_is_forced(const struct requests *requests, const char *version)
+{
+    const struct request *request = requests_find_latest(requests, version);
+    return request && request->is_forced;
+}
+
+bool request_can_be_repeated(const struct request *request)
+{
+    return request->stage == REQUEST_CANCELLED || request->stage == REQUEST_REPLACED;
 }

@@ -53,6 +53,7 @@ struct request {
     enum request_kind kind;
     char version[REQUEST_VERSION_MAX]; /* "": it names none */
     bool needs_turn; /* otherwise a rollback or an upgrade that is in progress carries it out */
+    bool is_forced;  /* the operator overrules `same-era` and `runs-installed` for this version */
     uint64_t era;
     enum request_stage stage;
 };
@@ -101,6 +102,13 @@ const struct request *requests_find(const struct requests *requests, uint64_t id
 
 /* Returns the latest request that names this version, or NULL. */
 const struct request *requests_find_latest(const struct requests *requests, const char *version);
+
+/* Returns whether the latest request for this version is forced. */
+bool requests_is_forced(const struct requests *requests, const char *version);
+
+/* Returns whether the request has ended without a verdict on its version, which its owner can
+ * therefore ask for again. */
+bool request_can_be_repeated(const struct request *request);
 
 /* Returns whether the request was carried out, and nothing has undone that so far. */
 static inline bool request_has_succeeded(const struct request *request)

@@ -28,6 +28,7 @@ struct coord_policy coord_policy_default(void)
         .still_ms = 20000,
         .trial = true,
         .needs_new_signature = true,
+        .heeds_node = true,
     };
 }
 

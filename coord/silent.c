@@ -92,6 +92,7 @@ static void begin_turn_if_allowed(struct step *s)
     bool missed = coord_is_missed(s->c, s->view) && !coord_has_halted(s->c);
     if (missed && s->event->kind != EVENT_PERMIT)
         return;
+    missed &= !alone_is_blind(s->view); /* a permit without blocks is for a node that is down */
     if (s->c->policy->group_withholds)
         return;
     enum coord_reason reason = REASON_NONE;

@@ -487,7 +487,9 @@ static bool is_work_over(const struct step *s)
 
 void turn_work(struct step *s)
 {
-    if (!step_runtime_works(s) && turn_signs_again(s, s->c->head))
+    bool is_held_down = s->c->policy->heeds_node && coord_in_maintenance(&s->c->memory) &&
+                        s->c->node.known && !s->c->node.reachable;
+    if (!step_runtime_works(s) && turn_signs_again(s, s->c->head) && !is_held_down)
         back_by_others(s);
     else if (is_work_over(s)) {
         if (s->c->memory.step != STEP_NONE)

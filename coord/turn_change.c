@@ -284,6 +284,15 @@ void change_on_withdrawn(struct step *s)
 
 /* --- new requests of the operator during a change --- */
 
+/* Returns whether the node has been in sync for long enough that a block would show its signature. */
+static bool has_had_time_to_sign(const struct step *s)
+{
+    const struct coord *c = s->c;
+    return c->mute.ms != INSTANT_NEVER.ms &&
+           instant_since(c->head_seen, c->mute) >=
+               (MUTE_BLOCKS - 1) * view_block_ms(s->view, c->head);
+}
+
 /* Returns whether the node is in sync and the validator is in the set, but has not signed for
  * more than MUTE_BLOCKS. */
 bool change_is_mute(const struct step *s)
@@ -292,7 +301,8 @@ bool change_is_mute(const struct step *s)
     const struct coord_memory *m = &c->memory;
     return m->state == COORD_SETTLING && turn_node_in_step(c, s->view) &&
            view_pulse(s->view, c->head) && c->signing.n <= m->entered.n &&
-           c->head.n > m->entered.n + MUTE_BLOCKS;
+           c->head.n > m->entered.n + MUTE_BLOCKS &&
+           (!c->policy->heeds_node || has_had_time_to_sign(s));
 }
 
 /* Returns whether the node is not in sync and does not sign. Both are checked because a node

@@ -342,6 +342,7 @@ static void (*const handlers[LADDER_EVENT_COUNT])(struct attempt_step *) = {
     [LADDER_BLOCK] = on_block,
     [LADDER_OPERATOR] = on_operator_command,
     [LADDER_TIME] = on_deadline,
+    [LADDER_SHOWN] = attempt_follow_shown,
 };
 
 /* --- the step --- */

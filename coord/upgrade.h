@@ -134,9 +134,10 @@ struct ladder_policy {
     int64_t enrolment_ms; /* wait for a block, unless the plan specifies it */
     int64_t build_ms;     /* limit for a build that does not end */
     int64_t retry_ms;
-    bool asks;        /* waits in READY for the operator's confirmation */
-    bool vouches;     /* the operator must confirm a genesis if agents hold too little power */
-    bool is_follower; /* the node is not a validator, and hears no agents */
+    bool asks;             /* waits in READY for the operator's confirmation */
+    bool vouches;          /* the operator must confirm a genesis if agents hold too little power */
+    bool is_follower;      /* the node is not a validator, and hears no agents */
+    struct height reached; /* by the old version here, which can still catch up; or HEIGHT_NONE */
 };
 
 struct ladder_policy ladder_policy_default(void);
@@ -180,7 +181,8 @@ enum ladder_event_kind {
     LADDER_BLOCK,    /* a committed block of this attempt, with its commit verified */
     LADDER_HEARD,    /* the roll has changed */
     LADDER_OPERATOR,
-    LADDER_TIME, /* the instant that ladder_deadline() asked for */
+    LADDER_TIME,  /* the instant that ladder_deadline() asked for */
+    LADDER_SHOWN, /* to a follower: another node's chain begins with a genesis */
     LADDER_EVENT_COUNT,
 };
 
@@ -224,6 +226,12 @@ struct ladder_event {
             uint32_t attempt;
             struct height height;
         } block;
+        struct {
+            struct height first;
+            bool is_new_id;
+            struct height stored; /* this node's latest block of the old chain, */
+            uint64_t missed;      /* and how many more that can have had */
+        } shown;
         enum ladder_command command;
     };
 };

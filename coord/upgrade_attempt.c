@@ -6,6 +6,9 @@
 
 #include "coord/upgrade_internal.h"
 
+#define LACKING_BLOCKS                                                                             \
+    2 /* the export of data that are one block short can pass for that of the halt */
+
 void attempt_build(struct attempt_step *c)
 {
     struct ladder_memory *m = c->m;
@@ -144,6 +147,71 @@ static void record_halt(struct attempt_step *c, struct height last, const uint8_
     attempt_say(c, borrow ? LINE_BORROW : LINE_HALTED, (int64_t)last.n, 0, 0);
 }
 
+/* Finds the attempt whose genesis begins at the height that is shown, and the last block that follows
+ * from it. Returns false if none fits, or both versions do. After a fork to a new id that block cannot be told,
+ * and any will do that this node lacks. */
+static bool find_shown_attempt(const struct attempt_step *c, uint32_t *attempt, struct height *last)
+{
+    const struct ladder_memory *m = c->m;
+    bool is_known = m->begun && !(m->borrow && ladder_here(c->l).new_id);
+    uint64_t first = c->event->shown.first.n;
+    uint64_t least = c->event->shown.stored.n;
+    if (m->begun)
+        least = is_known ? m->last.n : m->last.n - LACKING_BLOCKS;
+    uint64_t most = least + c->event->shown.missed;
+    if (m->begun)
+        most = is_known ? least : first;
+    *attempt = 0;
+    *last = height_at(least + LACKING_BLOCKS);
+    if (c->event->shown.is_new_id)
+        return least > 0 && m->plan.kind == LADDER_FORK_ID;
+    bool has_new_program = false;
+    for (uint32_t i = 0; least > 0 && i < ROLL_ATTEMPTS_MAX; i++) {
+        const struct ladder_rung rung =
+            ladder_rung(m->plan.kind, HEIGHT_NONE, c->l->policy->trial, i);
+        if (rung.form == FORM_DATA || rung.new_id || first < least + rung.first.n ||
+            first > most + rung.first.n)
+            continue;
+        if (has_new_program)
+            return false;
+        *attempt = i;
+        *last = height_at(first - rung.first.n);
+        has_new_program = rung.new_program;
+        if (!has_new_program)
+            return true; /* all returns that fit have the same version and genesis */
+    }
+    return has_new_program;
+}
+
+void attempt_follow_shown(struct attempt_step *c)
+{
+    static const uint8_t unknown[HASH_SIZE];
+    struct ladder_memory *m = c->m;
+    bool is_planned = m->state == LADDER_PREPARING || m->state == LADDER_READY;
+    struct height last;
+    uint32_t attempt;
+    if (!ladder_is_follower(c->l) || !find_shown_attempt(c, &attempt, &last))
+        return;
+    if (is_planned && !c->l->policy->asks) {
+        record_halt(c, last, unknown, true);
+        m->left = attempt;
+    } else if (m->begun && !m->over && attempt > m->left) {
+        attempt_say(c, LINE_FOLLOWER_LEAVES, m->attempt, 0, 0);
+        m->last = last;
+        m->left = attempt;
+        c->dirty = true;
+    }
+}
+
+/* Returns whether the old version has to catch up first: the others continue on the data of the halt,
+ * and the new version must not execute earlier blocks (`same-era`). */
+static bool must_catch_up(const struct attempt_step *c, struct height last)
+{
+    struct height reached = c->l->policy->reached;
+    return reached.n > 0 && reached.n + 1 < last.n && ladder_here(c->l).form == FORM_DATA &&
+           !rules_certificate(c, 0);
+}
+
 /* Halts at the last block that the others have agreed on, if this node has not reached it for
  * agree_ms and is not in a proven attempt. Returns whether it did. */
 static bool adopt_last_block_of_others(struct attempt_step *c)
@@ -152,7 +220,7 @@ static bool adopt_last_block_of_others(struct attempt_step *c)
     struct instant now = c->event->now;
     uint32_t beyond = c->l->beyond;
     if (!theirs || memcmp(theirs->last_hash, c->m->last_hash, HASH_SIZE) == 0 ||
-        (beyond > 0 && rules_over(c, beyond - 1, theirs->last))) {
+        must_catch_up(c, theirs->last) || (beyond > 0 && rules_over(c, beyond - 1, theirs->last))) {
         c->l->missed = INSTANT_NEVER;
         return false;
     }

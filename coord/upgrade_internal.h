@@ -63,6 +63,8 @@ void attempt_launch(struct attempt_step *c);
 /* Decides from the stopped node's signing state whether to begin an attempt, resume this one or
  * leave it. */
 void attempt_judge(struct attempt_step *c);
+/* Lets a follower join the attempt that another node shows, even if it has missed the halt. */
+void attempt_follow_shown(struct attempt_step *c);
 
 /* --- upgrade_rules.c --- */
 

@@ -312,6 +312,7 @@ add_library(stagger_node STATIC
     guard/start.c
     guard/trial.c
     guard/trial_file.c
+    guard/running.c
     guard/witness.c
     home/binary_check.c
     home/config_edit.c
@@ -414,6 +415,7 @@ add_library(stagger_node STATIC
     state/queries.c
     state/reason.c
     state/record.c
+    state/record_file.c
     state/role.c
     state/self.c
     status/account.c
@@ -490,6 +492,7 @@ add_library(stagger_node STATIC
     upgrade/confirmed.c
     upgrade/trial.c
     upgrade/target.c
+    upgrade/era.c
     upgrade/binary_groups.c
     upgrade/readiness.c
     upgrade/report.c

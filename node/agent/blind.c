@@ -73,6 +73,11 @@ static void on_endpoints_compared(void *owner)
     if (!agent_judge_upgrade(agent, &event.node))
         guard_judge_trial(agent, &event.node);
     agent_event(agent, &event);
+    /* Without a pause, turns are drawn from blocks, which this node might show only after its turn. */
+    bool is_down = !event.node.reachable && (guard_is_crashing(agent) || guard_is_node_down(agent));
+    if (is_down && agent->core.memory.state == COORD_WAITING &&
+        settings_watches_only(agent->settings) && !agent_is_follower(agent))
+        agent_event(agent, &(struct coord_event){.kind = EVENT_PERMIT});
 }
 
 void agent_blind_poll(struct agent *agent)
@@ -83,7 +88,9 @@ void agent_blind_poll(struct agent *agent)
         now_ms - agent->follow.read_ms < BLIND_MS && coord_between_turns(agent->found.memory.state);
     if (!agent->journal || (agent->turn.started && !agent->follow.blind) || agent->life.suspended)
         return;
-    if (!agent->follow.blind && now_ms - agent->follow.unheard_ms >= BLIND_MS && !waits)
+    bool has_no_source = rpc_endpoint_count(agent->rpc) == 1 && guard_is_crashing(agent);
+    if (!agent->follow.blind && (now_ms - agent->follow.unheard_ms >= BLIND_MS || has_no_source) &&
+        !waits)
         start_core_without_blocks(agent);
     if (!agent->follow.blind || agent->follow.blind_ticket != 0 ||
         now_ms - agent->follow.blind_asked_ms < POLL_MS)

@@ -8,6 +8,7 @@
 #include "node/agent/role.h"
 #include "node/base/file.h"
 #include "node/base/json_value.h"
+#include "node/state/record_file.h"
 
 void agent_forget(struct agent *agent)
 {
@@ -21,7 +22,7 @@ void agent_forget_files(struct agent *agent)
 {
     struct fault fault;
     agent_role_remember_validator(agent);
-    file_remove(agent_dir(agent), "owner.json");
+    (void)!record_save_part(agent_dir(agent), RECORD_OWNER, NULL, NULL);
     if (!agent_journal_leave(agent, agent->self.chain_id, &fault) ||
         !agent_file_remove(agent, &fault))
         agent_say(agent, LEVEL_BROKEN, "%s", fault.text);

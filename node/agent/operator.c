@@ -43,12 +43,16 @@ static void keep_boot(struct agent *agent, bool until_boot)
         journal_append_note(agent->journal, agent_now(), NOTE_BOOT, boot);
 }
 
-/* Returns whether the node is stopped for a maintenance that only a person ends. A further pause
- * cannot make that end with the boot: the work on the node might not be done by then. */
-static bool is_stopped_until_unpause(const struct agent *agent)
+/* Returns whether an earlier request covers this one, which a timer might have made. */
+static bool is_covered(const struct agent *agent, enum owner_routine routine)
 {
-    return agent_is_in_maintenance(agent) && !agent->turn.until_boot[0] &&
-           !agent->guard.progress.answers;
+    const struct owner_sight sight = {.runs = agent->guard.progress.answers,
+                                      .is_in_maintenance = agent_is_in_maintenance(agent),
+                                      .ends_with_boot = *agent->turn.until_boot != '\0',
+                                      .is_return_queued =
+                                          agent->guard.trial.record.wants_return &&
+                                          agent->core.memory.errand == ERRAND_REBOOT};
+    return owner_covers_routine(&sight, routine);
 }
 
 /* What the operator should know of a command that is obeyed; NULL: nothing. */
@@ -60,7 +64,7 @@ static const char *note_of(const struct agent *agent, const struct agent_request
     const char *target = reboot && agent->runtime ? runtime_target(agent->runtime) : "";
     if (agent->core.store_broken)
         return coord_reason_sentence(REASON_STORE);
-    if (request->until_boot && is_stopped_until_unpause(agent))
+    if (request->until_boot && is_covered(agent, ROUTINE_PAUSE_UNTIL_BOOT))
         return "the node is stopped for an earlier maintenance, which the boot does not end: `stagger unpause` does";
     if (*target && runtime_traits(agent->runtime)->runs_commands &&
         !settings_given(agent->settings, SETTING_COMMAND_REINIT))
@@ -120,7 +124,7 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
         agent->turn.obeyed_ms = agent->turn.asked_ms;
     }
     if (obeyed && (request->question == ASK_PAUSE || command == COMMAND_UNPAUSE))
-        keep_boot(agent, request->until_boot && !is_stopped_until_unpause(agent));
+        keep_boot(agent, request->until_boot && !is_covered(agent, ROUTINE_PAUSE_UNTIL_BOOT));
     if (reasoned)
         agent_ask_plan(agent); /* an upgrade may have been proposed a moment ago */
     struct coord_event event = event_of(command, agent_expected_ms(agent, request));
@@ -185,8 +189,7 @@ static json_t *aim_instead(struct agent *agent, const struct agent_request *requ
     if (m->step == STEP_RESTORE && (names_previous || !*request->target))
         return json_pack("{s:b, s:s}", "ok", 1, "text",
                          "the previous version is being restored, which restarts the node");
-    if (agent->guard.trial.record.wants_return && m->errand == ERRAND_REBOOT && !*request->target &&
-        !request->restore)
+    if (is_covered(agent, ROUTINE_RESTART) && !*request->target && !request->restore)
         return json_pack("{s:b, s:s}", "ok", 1, "text",
                          "the previous version returns in the next turn, which restarts the node");
     if (lasts && names_previous)
@@ -202,6 +205,8 @@ static json_t *aim_instead(struct agent *agent, const struct agent_request *requ
 static json_t *aim_reboot(struct agent *agent, const struct agent_request *request)
 {
     struct fault fault;
+    if (*request->target && !request->force && !target_check_fits(agent, request->target, &fault))
+        return json_refusal(COMMAND_REFUSED, "past", "%s", fault.text);
     if (*request->target && target_is_awaited(agent))
         return target_request(agent, request->target, &fault)
                    ? json_pack("{s:b, s:s}", "ok", 1, "note",
@@ -250,8 +255,14 @@ static uint64_t accept_reboot(struct agent *agent, const struct agent_request *r
     bool needs_turn = agent->core.memory.errand == ERRAND_REBOOT &&
                       (!*request->target || strcmp(request->target, aimed) == 0);
     enum request_kind kind = *request->target ? REQUEST_INSTALL : REQUEST_RESTART;
-    return agent_accept_request(agent, request->owner, request->restore ? REQUEST_RETURN : kind,
-                                needs_turn ? aimed : request->target, needs_turn);
+    struct request wanted = {.owner = request->owner,
+                             .kind = request->restore ? REQUEST_RETURN : kind,
+                             .needs_turn = needs_turn,
+                             .is_forced = request->force};
+    text_fit(wanted.version, sizeof wanted.version, "%s", needs_turn ? aimed : request->target);
+    uint64_t id = requests_accept(&agent->owner.requests, &wanted);
+    agent_save_record(agent);
+    return id;
 }
 
 static void on_checked(void *owner, bool ok, const char *text)

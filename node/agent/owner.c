@@ -44,7 +44,8 @@ static void leave_version_to_plan(struct agent *agent)
     char text[FAULT_MAX];
     struct fault fault;
     if (!*target || strcmp(target, runtime_installed(agent->runtime)) == 0 ||
-        !target_is_early(agent, target, text, sizeof text))
+        !target_is_early(agent, target, requests_is_forced(&agent->owner.requests, target), text,
+                         sizeof text))
         return;
     agent_say(agent, LEVEL_UNUSUAL, "%s", text);
     if (!runtime_aim_instead(agent->runtime, "", &fault))
@@ -207,17 +208,16 @@ static bool end_outdated_requests(struct agent *agent)
 static struct owner_sight gather_sight(const struct agent *agent)
 {
     const struct coord_memory *turn = agent->life.suspended ? NULL : agent_find_turn_memory(agent);
-    bool is_in_maintenance = agent_is_in_maintenance(agent);
-    struct owner_sight sight = {.runs = is_in_maintenance && guard_is_node_seen_running(agent),
-                                .is_starting = runtime_is_starting(agent->runtime),
+    struct owner_sight sight = {.is_starting = runtime_is_starting(agent->runtime),
                                 .waits_at_gate = runtime_waits_at_gate(agent->runtime),
                                 .is_turn_running = agent->turn.started,
-                                .is_in_maintenance = is_in_maintenance,
+                                .is_in_maintenance = agent_is_in_maintenance(agent),
                                 .is_turn_away = !agent_node_is_wanted(agent),
                                 .is_installing =
                                     turn && turn->step == STEP_REINIT && turn->attempts > 0,
                                 .turn_step = turn ? turn->step : STEP_NONE};
     upgrade_add_sight(agent, &sight);
+    sight.runs = (sight.is_in_maintenance || sight.is_stuck) && guard_is_node_seen_running(agent);
     return sight;
 }
 
@@ -233,6 +233,11 @@ void agent_decide_now(void *owner)
         action = owner_decide(&agent->owner, &sight);
     } while (action.verb == OWNER_END_REQUESTS && end_outdated_requests(agent));
     agent_save_record(agent);
+    if (action.verb == OWNER_BEGIN || action.verb == OWNER_INTERRUPT)
+        agent_say(agent, action.reason == BECAUSE_NODE_IS_STUCK ? LEVEL_INFO : LEVEL_DEBUG,
+                  "%s the step \"%s\", because %s",
+                  action.verb == OWNER_BEGIN ? "beginning" : "interrupting",
+                  owner_name_step(agent->owner.doing.step), owner_explain(action.reason));
     if (action.verb == OWNER_BEGIN)
         begin_step(agent);
     else if (action.verb == OWNER_INTERRUPT)
@@ -308,7 +313,7 @@ void agent_end_step(struct agent *agent, bool ok, const char *text)
     const struct owner_change done = agent->owner.doing;
     enum coord_step_kind step = agent->node.step, carried = agent->node.carried_step;
     bool is_withdrawn = step == STEP_STOP && done.cause != CAUSE_RESTART && group_end_stop(agent);
-    bool is_upgrade = done.cause == CAUSE_HEIGHT || done.cause == CAUSE_LADDER;
+    bool is_upgrade = owner_is_upgrade(&done);
     bool was_restarting = agent->owner.owes_start;
     if (step != STEP_NONE)
         note_driver_step(agent, ok, text);

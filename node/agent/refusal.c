@@ -127,7 +127,7 @@ static json_t *refuse_for_group(const struct agent *agent, const struct agent_re
 static json_t *find_general_refusal(const struct agent *agent, const struct agent_request *request)
 {
     char boot[BOOT_ID_MAX], text[FAULT_MAX];
-    if (request->question == ASK_REBOOT && *request->target &&
+    if (request->question == ASK_REBOOT && *request->target && !request->force &&
         target_is_obsolete(agent, request->target, text, sizeof text))
         return json_refusal(COMMAND_REFUSED, "past", "%s", text);
     bool begins = request->question == ASK_REBOOT || request->question == ASK_PAUSE;
@@ -139,7 +139,7 @@ static json_t *find_general_refusal(const struct agent *agent, const struct agen
                             status.why.code ? status.why.sentence : status.sentence);
     }
     if (request->question == ASK_REBOOT && *request->target &&
-        target_is_early(agent, request->target, text, sizeof text))
+        target_is_early(agent, request->target, request->force, text, sizeof text))
         return json_refusal(COMMAND_REFUSED, "scheduled", "%s", text);
     boot_id_read(boot);
     if (request->until_boot && !boot[0])

@@ -162,3 +162,12 @@ int64_t disk_count_open_files(void)
         count++;
     return count;
 }
+
+uint64_t disk_fingerprint_file(const char *path)
+{
+    struct stat about;
+    if (stat(path, &about) != 0)
+        return 0;
+    uint64_t time = (uint64_t)about.st_mtim.tv_sec * 1000000000 + (uint64_t)about.st_mtim.tv_nsec;
+    return (uint64_t)about.st_ino * 31 + time + (uint64_t)about.st_size;
+}

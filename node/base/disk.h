@@ -58,6 +58,8 @@ bool disk_allows(const char *path, int mode);
 
 /* Returns when a file was last written, in ns, or 0 if it does not exist. */
 int64_t disk_read_mtime_ns(const char *path);
+/* Returns a number that changes when the file is replaced or written, or 0 if there is none. */
+uint64_t disk_fingerprint_file(const char *path);
 
 /* Returns whether both paths refer to the same file or folder. */
 bool disk_same(const char *one, const char *other);

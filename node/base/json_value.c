@@ -99,6 +99,16 @@ const char *in_list(const json_t *list, size_t index)
     return text ? text : "";
 }
 
+json_t *json_fingerprint(uint64_t fingerprint)
+{
+    return json_sprintf("%" PRIx64, fingerprint);
+}
+
+uint64_t in_fingerprint(const json_t *object, const char *key)
+{
+    return strtoull(in_text(object, key), NULL, 16);
+}
+
 bool json_save(const char *folder, const char *name, json_t *object, struct fault *fault)
 {
     char *text = json_dumps(object, JSON_COMPACT);

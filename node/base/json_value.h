@@ -45,4 +45,8 @@ json_t *json_load(const char *folder, const char *name);
 /* One line on standard output, in ASCII; takes the reference. */
 void json_print(json_t *object);
 
+/* A fingerprint is written in hex, since it can be too large for a JSON number. A missing one is 0. */
+json_t *json_fingerprint(uint64_t fingerprint);
+uint64_t in_fingerprint(const json_t *object, const char *key);
+
 #endif

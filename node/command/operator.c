@@ -86,7 +86,12 @@ static const struct command_option options[] = {
     {"force", NULL,
      "start the node although its key has signed elsewhere, and no new blocks show that this is "
      "over; only if the other node is stopped for good",
-     offsetof(struct wishes, force), .only = UNPAUSE | REBOOT},
+     offsetof(struct wishes, force), .only = UNPAUSE},
+    {"force", NULL,
+     "install a version that seems to belong to the other side of an upgrade, or to change nothing; "
+     "and start the node although its key has signed elsewhere, and no new blocks show that this is "
+     "over: only if the other node is stopped for good",
+     offsetof(struct wishes, force), .only = REBOOT},
     {"for", "WHAT",
      "out: out of the set, you can stop the node; back: in the set; done: nothing is requested "
      "or in progress, and the last work succeeded; idle: the same, but also after a failure; "

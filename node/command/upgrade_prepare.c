@@ -241,6 +241,12 @@ static int test_and_report_binary(struct command_call *call)
     return status;
 }
 
+static uint64_t fingerprint_current_binary(const struct cosmovisor *tree)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    return cosmovisor_binary(tree, NULL, path, NULL) ? disk_fingerprint_file(path) : 0;
+}
+
 /* --- container images --- */
 
 /* Tags the image for the upgrade, and pulls it first only if it is not on this host. Returns the
@@ -442,8 +448,12 @@ static int put_version_in_place(struct command_call *call)
     if (args->recheck)
         return recheck_list(call, &fetch);
     memcpy(args->home, tree.home, sizeof args->home);
+    uint64_t before = fingerprint_current_binary(&tree);
     if (choose_download_source(args, settings, &fetch, fault) &&
         fetch_install_binary(&fetch, args->path, fault)) {
+        if (before != 0 && before != fingerprint_current_binary(&tree))
+            printf("warning: this has replaced the binary of the current version. `stagger reboot` "
+                   "installs it in a turn, with a trial; a crash would start it without one\n");
         args->is_confined = settings_choice(settings, SETTING_UPGRADE_MODE) != UPGRADE_AUTO &&
                             fetch_is_from_plan(&tree, fetch.name);
         return test_and_report_binary(call);

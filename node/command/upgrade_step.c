@@ -111,6 +111,8 @@ static const struct command_option options[] = {
      .take = parse_command_option},
     {"programs-need-root", NULL, "both are commands of a driver",
      .at = offsetof(struct arguments, attempt.programs_need_root)},
+    {"fresh", NULL, "replace the attempt's data, even if the node has them",
+     .at = offsetof(struct arguments, attempt.is_fresh)},
     {"kind", "N", "as coord/upgrade.h numbers them", offsetof(struct arguments, kind),
      .rule = NUMBER},
     {"last", "N", "the last block before the halt", offsetof(struct arguments, last),

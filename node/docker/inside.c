@@ -110,11 +110,11 @@ static int64_t find_exec_root(const json_t *processes, const struct columns *col
 }
 
 /* Stores the absolute path at the start of a command line such as "/sekaid start --home /sekai",
- * and marks it as unsaved if it has changed. */
+ * or "" if it has none, and marks it as unsaved if it has changed. */
 static void remember_binary_path(struct docker_inside *inside, const char *line)
 {
-    size_t length = strcspn(line, BLANKS);
-    if (*line != '/' || length >= sizeof inside->program ||
+    size_t length = *line == '/' ? strcspn(line, BLANKS) : 0;
+    if (length >= sizeof inside->program ||
         (strncmp(line, inside->program, length) == 0 && inside->program[length] == '\0'))
         return;
     (void)snprintf(inside->program, sizeof inside->program, "%.*s", (int)length, line);

@@ -80,8 +80,15 @@ static bool read_host(const struct field *top, struct docker_container *out)
     json_t *at;
     if (!field_in(top, "HostConfig", &host) || !field_bool(&host, "AutoRemove", &out->auto_remove))
         return false;
-    json_array_foreach(json_object_get(top->value, "Mounts"), index, at) out->has_data |=
-        is_data(at);
+    json_array_foreach(json_object_get(top->value, "Mounts"), index, at)
+    {
+        out->has_data |= is_data(at);
+        if (index >= DOCKER_MOUNTS_MAX)
+            continue;
+        struct docker_mount *mount = &out->mounts[index];
+        snprintf(mount->inside, sizeof mount->inside, "%s", in_text(at, "Destination"));
+        snprintf(mount->outside, sizeof mount->outside, "%s", in_text(at, "Source"));
+    }
     return read_restart(&host, out->restart, sizeof out->restart);
 }
 

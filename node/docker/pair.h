@@ -38,6 +38,7 @@
 #include "proto/base/fault.h"
 
 #define DOCKER_PREVIOUS ".stagger-previous"
+#define DOCKER_MOUNTS_MAX 8
 #define DOCKER_ID_MAX 80 /* "sha256:" and 64 digits, with the terminator */
 #define DOCKER_IMAGE_MAX 256
 #define DOCKER_NAME_MAX 160
@@ -75,6 +76,9 @@ struct docker_container {
     char replaces[DOCKER_ID_MAX], replaced_restart[32]; /* labels, "" */
     char program[200]; /* what it is told to `start`, "" where a script does that */
     char user[80];     /* as whom; "": the image says */
+    struct docker_mount {
+        char inside[128], outside[256];
+    } mounts[DOCKER_MOUNTS_MAX + 1]; /* ends with an empty one */
 };
 
 /* What GET /containers/ID/json says. False: it is not what the Engine says. */

@@ -14,6 +14,7 @@
 
 #define HEALTH_MS 30000      /* between two looks */
 #define HEALTH_START_MS 1000 /* while a start is waited for */
+#define GONE_MS 20000 /* without a process on the databases, after which a start has failed */
 #define PACKAGES_MS 1000
 #define BOOT_PREFIX "boot:"
 
@@ -40,10 +41,12 @@ struct command {
     int outdated_pid; /* of the node that was to be stopped, or ran before a version was installed; 0: none */
     int first_pid; /* of the first node that has locked the databases after the start; 0: none */
     struct node_progress progress; /* of that node, at an upgrade's height */
-    bool expects_node;      /* since an installation or a start, until command.health succeeds */
-    bool is_start_left_out; /* in this step, because a process held the databases */
-    bool hurried;           /* nobody waits for this step's end */
-    bool stopped;           /* by the step before: there is nothing left to stop */
+    bool expects_node; /* since an installation or a start, until command.health succeeds */
+    bool was_running;  /* a process held the databases before this step's start */
+    bool owes_start;   /* command.stop has run, and command.start has not since */
+    int64_t held_ms;   /* when the node was started, or last seen on its databases */
+    bool hurried;      /* nobody waits for this step's end */
+    bool stopped;      /* by the step before: there is nothing left to stop */
     struct wake *wake;
 };
 
@@ -117,6 +120,16 @@ static bool is_still_migrating(struct command *command)
     return pid > 0 && pid == command->first_pid && is_new_version_busy(command);
 }
 
+/* Returns whether the node that was started has exited. One that was never seen can be slow to open
+ * its databases, unless its log has a failure. An attempt loses nothing by a further start. */
+static bool has_started_node_exited(struct command *command)
+{
+    if (!place_home(command->settings) || find_node_pid(command) > 0)
+        command->held_ms = zclock_mono();
+    return zclock_mono() - command->held_ms >= GONE_MS &&
+           (command->first_pid > 0 || command->facts->has_logged_failure || command->job->upgrade);
+}
+
 static void on_health_start(struct command *command, bool ok, const char *text)
 {
     if (is_still_migrating(command))
@@ -124,10 +137,11 @@ static void on_health_start(struct command *command, bool ok, const char *text)
     if (ok) {
         health_set(command, RUNTIME_UP, "the node runs");
         end(command, true, "started, and command.health reports that it is running");
-    } else if (command->hurried || zclock_mono() >= command->deadline_ms) {
+    } else if (command->hurried || zclock_mono() >= command->deadline_ms ||
+               has_started_node_exited(command)) {
         health_set(command, RUNTIME_DOWN, text);
         end(command, false, text);
-    } else if (command->is_start_left_out && find_node_pid(command) == 0) {
+    } else if (command->was_running && find_node_pid(command) == 0) {
         command->health = RUNTIME_DOWN;
         start_unless_running(command);
     } else {
@@ -183,6 +197,7 @@ static void run(struct command *command, enum setting setting, runtime_run_done 
 {
     command->doing = DOING_COMMAND;
     command->expects_node = setting != SETTING_COMMAND_STOP;
+    command->owes_start = setting != SETTING_COMMAND_START;
     if (outdates_node(command, setting))
         command->outdated_pid = find_node_pid(command);
     runtime_run(command->runtime, setting, command->job, done, command);
@@ -191,7 +206,7 @@ static void run(struct command *command, enum setting setting, runtime_run_done 
 static void on_started(void *driver, bool ok, const char *text)
 {
     struct command *command = driver;
-    if (!ok) {
+    if (!ok && !command->was_running) { /* many commands refuse a node that runs */
         end(command, false, text);
         return;
     }
@@ -202,6 +217,7 @@ static void on_started(void *driver, bool ok, const char *text)
     }
     command->doing = DOING_HEALTH;
     command->first_pid = 0;
+    command->held_ms = zclock_mono();
     command->progress = (struct node_progress){.sampled_ms = 0};
     command->deadline_ms = zclock_mono() + timeout_ms(command);
     health_set(command, RUNTIME_STARTING, "the node was started; waiting for command.health");
@@ -216,16 +232,16 @@ static void start(struct command *command)
         forget_job(command);
 }
 
-/* Leaves out command.start if the node holds its databases. After a reboot of the host it runs all
- * the same, as it can have more to start than the node. */
+/* Leaves out a repeated command.start if the node holds its databases. After a stop or a reboot of the
+ * host it runs all the same, as it can have more to start than the node. */
 static void start_unless_running(struct command *command)
 {
     bool has_booted = command->health == RUNTIME_UNKNOWN &&
                       settings_bool(command->settings, SETTING_COMMAND_REBOOTS_HOST);
     bool runs =
         command->health == RUNTIME_DOWN ? holds_databases(command) : find_node_pid(command) > 0;
-    command->is_start_left_out = runs && !has_booted;
-    if (command->is_start_left_out)
+    command->was_running = runs;
+    if (runs && !has_booted && !command->owes_start)
         on_started(command, true, "the node is already running: it holds its databases");
     else
         start(command);
@@ -326,7 +342,7 @@ static void step(void *driver, const struct runtime_job *job)
     command->job = job;
     command->stopped = false;
     command->stale = command->asking;
-    command->hurried = command->is_start_left_out = false;
+    command->hurried = command->was_running = false;
     command->packages_ms = 0;
     wake_stop(command->wake);
     if (job->step == STEP_STOP)

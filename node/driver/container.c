@@ -4,8 +4,14 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <limits.h>
+#include <sys/stat.h>
 
 #include "node/docker/look.h"
+#include "node/base/disk.h"
+#include "node/base/field.h"
+#include "node/home/places.h"
+#include "node/driver/binary_command.h"
 
 bool container_check_name(const struct settings *settings, struct fault *fault)
 {
@@ -102,4 +108,54 @@ bool container_update(struct container *container, const char *name,
     else
         memcpy(fall, container->text, sizeof container->text);
     return exit_count_update(&container->falls, seen->restarts, has_exited(seen), seen->restarting);
+}
+
+void container_name_image(const struct settings *settings, const char *version,
+                          char image[DOCKER_IMAGE_MAX])
+{
+    if (strncmp(version, "sha256:", strlen("sha256:")) == 0)
+        (void)snprintf(image, DOCKER_IMAGE_MAX, "%s", version);
+    else
+        binary_command_name_upgrade_image(settings, version, image, DOCKER_IMAGE_MAX);
+}
+
+bool container_run_version(const struct container *container, const struct docker_inside *inside,
+                           const struct settings *settings, const char *version,
+                           struct runtime_beside *beside, struct fault *fault)
+{
+    const char *program = settings_text(settings, SETTING_DOCKER_PROGRAM);
+    char image[DOCKER_IMAGE_MAX];
+    if (!program)
+        program = *container->seen.program ? container->seen.program : inside->program;
+    container_name_image(settings, version, image);
+    const struct binary_image about = {settings_text(settings, SETTING_DOCKER_SOCKET),
+                                       place_home(settings),
+                                       inside->name,
+                                       image,
+                                       program,
+                                       container->seen.user};
+    return binary_command_run_image(beside, &about, fault);
+}
+
+struct volume_binary container_find_volume_binary(const struct container *container,
+                                                  struct docker_inside *inside)
+{
+    const struct docker_container *seen = &container->seen;
+    struct volume_binary found = {.fingerprint = 0};
+    struct time_stamp started;
+    struct stat about;
+    char path[PATH_MAX];
+    if ((seen->running && !docker_inside_runs(inside)) ||
+        !field_parse_time(seen->started_at, strlen(seen->started_at), &started))
+        return found;
+    for (const struct docker_mount *mount = seen->mounts; *mount->inside; mount++) {
+        if (!place_is_within(inside->program, mount->inside))
+            continue;
+        snprintf(path, sizeof path, "%s%s", mount->outside,
+                 inside->program + strlen(mount->inside));
+        if (lstat(path, &about) == 0 && S_ISREG(about.st_mode))
+            found = (struct volume_binary){.fingerprint = disk_fingerprint_file(path),
+                                           .predates_start = about.st_mtime < started.seconds};
+    }
+    return found;
 }

@@ -5,6 +5,7 @@
 #include "node/docker/pair.h"
 #include "node/driver/exit_count.h"
 #include "node/runtime/runtime.h"
+#include "node/docker/inside.h"
 
 struct container {
     enum runtime_health health;
@@ -23,5 +24,19 @@ MUST_CHECK bool container_check_name(const struct settings *settings, struct fau
 bool container_update(struct container *container, const char *name,
                       const struct docker_container *seen, bool ignores_check,
                       char fall[RUNTIME_TEXT_MAX]);
+
+/* Writes the image of a version: its id, or the tag for a plan's name. */
+void container_name_image(const struct settings *settings, const char *version,
+                          char image[DOCKER_IMAGE_MAX]);
+
+/* Builds the command that runs a version's binary in a container like the node's. */
+MUST_CHECK bool container_run_version(const struct container *container,
+                                      const struct docker_inside *inside,
+                                      const struct settings *settings, const char *version,
+                                      struct runtime_beside *beside, struct fault *fault);
+
+/* Does what runtime_find_volume_binary() says. `inside` has the path from the node's command line. */
+struct volume_binary container_find_volume_binary(const struct container *container,
+                                                  struct docker_inside *inside);
 
 #endif

@@ -278,6 +278,7 @@ static void start(struct driver *d)
 {
     runtime_progress(d->runtime, -1, "starting the container %s", d->name);
     d->look.seen.started = true;
+    d->inside.process = DOCKER_NO_PROCESS;
     act(d, "POST", NULL, CREATE_MS, "/containers/%s/start", which(d)->id);
 }
 
@@ -414,35 +415,27 @@ static void look(void *driver)
 
 /* --- upgrades --- */
 
-/* Of a version: the plan's name as a tag, or the id that version() has told. */
-static void image_of(const struct driver *d, const char *version, char image[DOCKER_IMAGE_MAX])
-{
-    if (strncmp(version, "sha256:", strlen("sha256:")) == 0)
-        (void)snprintf(image, DOCKER_IMAGE_MAX, "%s", version);
-    else
-        binary_command_name_upgrade_image(d->settings, version, image, DOCKER_IMAGE_MAX);
-}
-
 static const char *version(void *driver)
 {
     return ((const struct driver *)driver)->node.seen.image;
+}
+
+static const char *get_checked_image(void *driver)
+{
+    return ((const struct driver *)driver)->ready.look.image;
+}
+
+static struct volume_binary find_volume_binary(void *driver)
+{
+    struct driver *d = driver;
+    return container_find_volume_binary(&d->node, &d->inside);
 }
 
 static bool beside(void *driver, const char *name, struct runtime_beside *beside,
                    struct fault *fault)
 {
     const struct driver *d = driver;
-    const char *given = settings_text(d->settings, SETTING_DOCKER_PROGRAM);
-    const char *program = given != NULL           ? given
-                          : *d->node.seen.program ? d->node.seen.program
-                                                  : d->inside.program;
-    char image[DOCKER_IMAGE_MAX];
-    image_of(d, name, image);
-    return binary_command_run_image(
-        beside,
-        &(struct binary_image){settings_text(d->settings, SETTING_DOCKER_SOCKET),
-                               place_home(d->settings), d->name, image, program, d->node.seen.user},
-        fault);
+    return container_run_version(&d->node, &d->inside, d->settings, name, beside, fault);
 }
 
 /* --- steps --- */
@@ -453,7 +446,7 @@ static void step(void *driver, const struct runtime_job *job)
     assert(d->job == NULL && d->call == NULL);
     d->upgrade = job->upgrade || job->is_switch;
     if (job->upgrade)
-        image_of(d, job->target, d->wanted);
+        container_name_image(d->settings, job->target, d->wanted);
     d->job = job;
     d->rounds = d->conflicts = 0;
     d->pulled = false;
@@ -696,5 +689,7 @@ const struct runtime_driver runtime_docker = {
     .pid = pid,
     .installed = installed,
     .version = version,
+    .checked_version = get_checked_image,
+    .volume_binary = find_volume_binary,
     .beside = beside,
 };

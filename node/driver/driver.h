@@ -60,6 +60,12 @@ struct runtime_line {
     const char *effect; /* what a sentence adds to it; can be NULL */
 };
 
+/* The binary of a container's node, if it is on a volume and not in the image. */
+struct volume_binary {
+    uint64_t fingerprint; /* 0: it is not, or that is not known */
+    bool predates_start;  /* of the container, so its entry point has not copied it there */
+};
+
 /* A trait that is not named is false. */
 struct runtime_driver {
     const char *name; /* as runtime.driver has it */
@@ -110,6 +116,8 @@ struct runtime_driver {
     int (*pid)(void *driver);                              /* may be NULL */
     const char *(*installed)(void *driver); /* NULL: it cannot know, as with the next */
     const char *(*version)(void *driver);
+    const char *(*checked_version)(void *driver);        /* NULL: it is the target itself */
+    struct volume_binary (*volume_binary)(void *driver); /* may be NULL */
     /* Builds the command that runs a version's binary for an upgrade. NULL: the driver cannot. */
     bool (*beside)(void *driver, const char *version, struct runtime_beside *beside,
                    struct fault *fault);

@@ -32,10 +32,11 @@ void guard_poll(struct agent *agent)
     guard_poll_progress(agent);
     guard_find_failure_cause(agent);
     facts->is_in_sync = guard_is_node_in_sync(agent);
-    facts->is_silent =
-        !agent->guard.progress.answers && agent->guard.cause.line.kind == FAILURE_NONE;
+    facts->has_logged_failure = agent->guard.cause.line.kind != FAILURE_NONE;
+    facts->is_silent = !agent->guard.progress.answers && !facts->has_logged_failure;
     guard_poll_signing_state(agent, false);
     guard_poll_key(agent);
     guard_poll_budget(agent);
     guard_poll_trial(agent);
+    guard_note_running_binary(agent, false);
 }

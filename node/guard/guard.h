@@ -9,7 +9,7 @@
  *     key.c       does the key sign elsewhere?       --+
  *
  * Its state is agent->guard (node/state/guard_state.h), and its files in agent.dir are
- * trial.json, signing-state.json, key.json and failure.json. */
+ * owner.json, signing-state.json, key.json and failure.json. */
 #ifndef STAGGER_NODE_GUARD_GUARD_H
 #define STAGGER_NODE_GUARD_GUARD_H
 
@@ -183,11 +183,19 @@ uint32_t guard_read_double_sign_check(const struct agent *agent);
  * receives how long they should take. */
 uint64_t guard_count_early_blocks(const struct agent *agent, int64_t *ms);
 
+/* --- running.c --- */
+
+/* Notes which executable runs, now and then between two changes, or `at_once` as one begins. */
+void guard_note_running_binary(struct agent *agent, bool at_once);
+/* Returns a sentence if the node still runs that executable, although `version` is a different one
+ * and was installed since. Returns NULL if it does not, or if that cannot be seen. */
+const char *guard_find_ignored_install(const struct agent *agent, const char *version);
+
 /* --- trial_file.c --- */
 
-/* Loads the record of the version's trial from trial.json. */
+/* Loads the record of the version's trial from owner.json. */
 void guard_load_trial(struct agent *agent);
-/* Writes the record of the version's trial to trial.json. While a trial lasts, disk space is
+/* Writes the record of the version's trial to owner.json. While a trial lasts, disk space is
  * reserved for the journal. */
 void guard_save_trial(struct agent *agent);
 
@@ -230,7 +238,7 @@ enum coord_step_kind guard_begin_step(struct agent *agent, enum coord_step_kind 
  * trial. */
 void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok);
 
-/* Creates trial.json, without a limit of missed blocks, if it is missing and the journal's `memory`
+/* Creates the trial's record, without a limit of missed blocks, if it is missing and the journal's `memory`
  * shows a trial or a rollback in progress. Earlier releases of stagger recorded those only in the
  * journal. */
 void guard_adopt_trial(struct agent *agent, const struct coord_memory *memory);

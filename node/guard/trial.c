@@ -92,7 +92,7 @@ static void update_failed_versions(struct trial_record *record, bool has_failed)
     memcpy(record->failed, others, sizeof others);
 }
 
-/* Moves the trial to `stage`, discards the verdict on its version, and saves trial.json. */
+/* Moves the trial to `stage`, discards the verdict on its version, and saves owner.json. */
 static void set_trial_stage(struct agent *agent, enum trial_stage stage)
 {
     struct guard_trial *trial = &agent->guard.trial;
@@ -158,12 +158,22 @@ static bool is_target_third_version(const struct agent *agent)
            strcmp(target, record->version) != 0;
 }
 
-/* Returns whether the version that runs becomes the previous one, although its trial has not ended:
- * it was only restarted, or it has fixed a stuck node, to which a rollback would not help. */
+static bool does_version_work(const struct agent *agent)
+{
+    return agent_is_follower(agent) ? agent->guard.trial.evidence.period.ms != 0
+                                    : agent->guard.trial.record.has_signed_last;
+}
+
+/* Returns whether the version that runs becomes the previous one, although its trial has not ended. A
+ * rollback beyond it would not help if it was only restarted, has fixed a stuck node, or works and is
+ * what the chain's plan asks for. */
 static bool is_trial_superseded(const struct agent *agent)
 {
+    const struct request *request =
+        requests_find_latest(&agent->owner.requests, agent->guard.trial.record.version);
+    bool is_planned = request && request->owner == REQUEST_OF_PLAN && does_version_work(agent);
     return is_target_third_version(agent) && guard_is_on_trial(agent) &&
-           (!has_other_version(agent) || guard_has_trial_fixed_node(agent));
+           (!has_other_version(agent) || guard_has_trial_fixed_node(agent) || is_planned);
 }
 
 /* Returns the last block if the chain has halted, or might have: the node is stuck or has failed,
@@ -187,6 +197,7 @@ static void begin_change(struct agent *agent)
         agent->witnesses.patched_at = find_halt_height(agent);
     if (record->stage == TRIAL_NONE || is_trial_superseded(agent)) {
         guard_begin_budget(agent);
+        guard_note_running_binary(agent, true);
         record->stage = TRIAL_BEGUN;
     } else if (record->stage == TRIAL_INSTALLED && is_target_third_version(agent) &&
                agent->core.memory.attempts == 0) {
@@ -218,12 +229,6 @@ static void begin_rollback(struct agent *agent)
         record->given_up_at = record->counted;
     update_failed_versions(record, has_failed);
     set_trial_stage(agent, TRIAL_RETURNING);
-}
-
-static bool does_version_work(const struct agent *agent)
-{
-    return agent_is_follower(agent) ? agent->guard.trial.evidence.period.ms != 0
-                                    : agent->guard.trial.record.has_signed_last;
 }
 
 bool guard_is_new_version_silent(const struct agent *agent)
@@ -547,6 +552,13 @@ void guard_judge_trial(struct agent *agent, struct coord_node *node)
         node->overdue = is_step_overdue(agent, &sight);
         if (node->overdue)
             record_failure_reason(agent, VERDICT_OVER_BUDGET);
+        return;
+    }
+    const char *ignored =
+        has_other_version(agent) ? guard_find_ignored_install(agent, trial->record.version) : NULL;
+    if (ignored) {
+        node->stalled = node->overdue = true;
+        text_fit(agent->node.failure, sizeof agent->node.failure, "%s", ignored);
         return;
     }
     trial->verdict = judge_version(agent, &sight);

@@ -8,15 +8,15 @@
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
 #include "node/base/rights.h"
+#include "node/state/record_file.h"
 
-#define NAME "trial.json"
 #define RESERVE                                                                                    \
     "reserve" /* a version that fills the disk must not keep the journal from recording its return */
 #define RESERVE_BYTES ((off_t)1 << 20)
 
 static const char *const stages[] = {"none", "begun", "installed", "returning"};
 
-/* Fills `record` from the JSON of trial.json. Missing keys get their defaults. */
+/* Fills `record` from the JSON of owner.json. Missing keys get their defaults. */
 static void parse_trial_record(const json_t *kept, struct trial_record *record)
 {
     const json_t *budget = json_object_get(kept, "budget");
@@ -37,6 +37,7 @@ static void parse_trial_record(const json_t *kept, struct trial_record *record)
             health > 0 && health <= BACKUP_STUCK ? (enum backup_health)health : BACKUP_UNKNOWN,
         .given_up_at = height_at((uint64_t)in_number(kept, "given_up_at")),
         .has_started = in_bool(kept, "started"),
+        .ran_before = in_fingerprint(kept, "ran_before"),
         .is_waived = in_bool(kept, "waived"),
         .is_unrestored = in_bool(kept, "unrestored"),
         .wants_return = in_bool(kept, "wants_return"),
@@ -52,7 +53,7 @@ static void parse_trial_record(const json_t *kept, struct trial_record *record)
                  in_list(json_object_get(kept, "failed"), i));
 }
 
-/* Returns the trial's record as the JSON object that trial.json holds. */
+/* Returns the trial's record as the JSON object that owner.json holds. */
 static json_t *build_trial_json(const struct agent *agent)
 {
     const struct trial_record *record = &agent->guard.trial.record;
@@ -62,7 +63,7 @@ static json_t *build_trial_json(const struct agent *agent)
         json_array_append_new(failed, json_text(record->failed[i]));
     return json_pack(
         "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, s:o, s:I, s:b,"
-        " s:i, s:o, s:b, s:b, s:b, s:o}",
+        " s:i, s:o, s:b, s:b, s:b, s:o, s:o}",
         "version", 1, "stage", stages[record->stage], "target", json_text(record->version),
         "budget", account->budget == VERDICT_NO_BUDGET ? NULL : json_number(account->budget),
         "missed", json_number(account->missed), "share_before", (int)account->share_before,
@@ -75,7 +76,8 @@ static json_t *build_trial_json(const struct agent *agent)
         "steady_share", (int)account->steady_share, "given_up_at",
         json_number(record->given_up_at.n), "started", record->has_started, "upgrade_due",
         record->was_upgrade_due, "unrestored", record->is_unrestored, "patched_at",
-        json_number(agent->witnesses.patched_at));
+        json_number(agent->witnesses.patched_at), "ran_before",
+        json_fingerprint(record->ran_before));
 }
 
 /* Passes the trial's stage and the node's earlier health to the runtime, which keeps the previous
@@ -91,8 +93,8 @@ static void update_runtime_facts(struct agent *agent)
 void guard_load_trial(struct agent *agent)
 {
     struct guard_trial *trial = &agent->guard.trial;
-    json_t *kept = json_load(agent_dir(agent), NAME);
-    trial->is_loaded = kept != NULL;
+    json_t *kept = record_load_part(agent_dir(agent), RECORD_TRIAL);
+    trial->is_loaded = json_is_object(kept);
     parse_trial_record(kept, &trial->record);
     agent->witnesses.patched_at = (uint64_t)in_number(kept, "patched_at");
     trial->evidence.has_signed_last = trial->record.has_signed_last;
@@ -125,7 +127,7 @@ void guard_save_trial(struct agent *agent)
         reserve_disk_space(agent);
     if (trial->record.stage == TRIAL_NONE)
         (void)guard_free_reserve(agent);
-    trial->is_unsaved = !json_save(dir, NAME, build_trial_json(agent), NULL);
+    trial->is_unsaved = !record_save_part(dir, RECORD_TRIAL, build_trial_json(agent), NULL);
     trial->is_loaded = true;
     trial->saved_ms = zclock_mono();
 }

@@ -235,6 +235,17 @@ static bool list_has_height(const char *list, uint64_t height)
     return has;
 }
 
+bool halt_settings_hide_log_line(const char *home)
+{
+    char value[NODE_CONFIG_VALUE_MAX];
+    if (!node_options_find_value(home, "log_level", value))
+        return false;
+    const char *others = strstr(value, "*:"); /* as in "state:info,*:error" */
+    const char *level = others ? others + 2 : value;
+    return strncasecmp(level, "info", 4) != 0 && strncasecmp(level, "debug", 5) != 0 &&
+           strncasecmp(level, "trace", 5) != 0;
+}
+
 bool halt_settings_skip_height(const struct settings *settings, uint64_t height)
 {
     const char *home = place_home(settings);

@@ -26,6 +26,9 @@ MUST_CHECK bool halt_settings_write_file(const char *home, uint64_t height, stru
 /* Returns the height that a line of the node's output names if it says that halt-height has stopped the node, and otherwise 0. */
 uint64_t halt_settings_parse_log_line(const char *line);
 
+/* Returns whether the node's log_level leaves that line out, which up to Cosmos SDK 0.47 has the level info. */
+bool halt_settings_hide_log_line(const char *home);
+
 /* Calls take() for each version in cosmovisor's tree that could be the release for a halt at this height: it has never been installed for an
  * upgrade, and its binary came after the current one. There is none if the current version was installed for that halt. */
 void halt_settings_list_unused_versions(const struct settings *settings, uint64_t height,

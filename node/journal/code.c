@@ -244,6 +244,8 @@ void code_later(struct code *code, struct coord_policy *p, struct coord *c)
     p->group_withholds = there && code_flag(code, p->group_withholds);
     there = !code->reading || code->at < code->size;
     p->is_follower = there && code_flag(code, p->is_follower);
+    there = !code->reading || code->at < code->size;
+    p->heeds_node = there && code_flag(code, p->heeds_node);
 }
 
 static void code_self(struct code *code, struct coord_self *s)

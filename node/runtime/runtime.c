@@ -624,6 +624,18 @@ const char *runtime_version(const struct runtime *runtime)
     return runtime->driver->version ? runtime->driver->version(runtime->state) : "";
 }
 
+const char *runtime_checked_version(const struct runtime *runtime, const char *target)
+{
+    return runtime->driver->checked_version ? runtime->driver->checked_version(runtime->state)
+                                            : target;
+}
+
+struct volume_binary runtime_find_volume_binary(const struct runtime *runtime)
+{
+    return runtime->driver->volume_binary ? runtime->driver->volume_binary(runtime->state)
+                                          : (struct volume_binary){.fingerprint = 0};
+}
+
 bool runtime_beside(const struct runtime *runtime, const char *version,
                     struct runtime_beside *beside, struct fault *fault)
 {

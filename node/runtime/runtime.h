@@ -99,6 +99,7 @@ struct runtime_facts {
     bool is_migrating; /* the version on trial is busy, and has not opened its RPC yet */
     bool is_switch_unproven; /* the version of an upgrade's height has not succeeded yet */
     bool is_in_sync;         /* the node follows the chain now */
+    bool has_logged_failure; /* since its latest block */
     bool is_silent;          /* it does not answer, and its log shows no failure */
 };
 
@@ -219,6 +220,10 @@ void runtime_export_hook(struct runtime *runtime, bool post, const char *version
 
 /* What an upgrade calls the program that is installed; "" where only the operator's commands know. Borrowed. */
 const char *runtime_version(const struct runtime *runtime);
+/* Returns the same of the target that runtime_check() has just accepted: for a tag, its image's id. */
+const char *runtime_checked_version(const struct runtime *runtime, const char *target);
+/* Returns the binary on a volume from which a container's node runs, or has last run. */
+struct volume_binary runtime_find_volume_binary(const struct runtime *runtime);
 
 /* How a program is run beside the node: the beginning of a command line (settings_words()), behind which come the program's own
  * words. It sees the node's home by its path on this host. */

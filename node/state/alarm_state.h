@@ -76,7 +76,7 @@ struct agent_witnesses {
     uint64_t count_ticket;
     int64_t failed_ms; /* when the node's log first showed its present failure */
     /* The last block of the halt in which the version on trial was installed; 0: there was none.
-     * trial.json keeps it. */
+     * owner.json keeps it. */
     uint64_t patched_at;
 };
 

@@ -139,6 +139,7 @@ struct trial_record {
     struct instant rests_since; /* a maintenance has begun; 0: there is none */
     enum backup_health health;  /* of the node before the change */
     struct height given_up_at;  /* the latest counted block of a version that was given up */
+    uint64_t ran_before;        /* fingerprint of the executable before the change; 0: not seen */
     bool has_started;           /* the node has been started since the change began */
     bool is_waived;             /* the operator wants no budget for the requested change */
     bool is_unrestored;   /* the node was started although the previous version has not returned */
@@ -153,6 +154,7 @@ struct guard_trial {
     struct trial_record record;
     bool is_loaded, is_unsaved;
     int64_t saved_ms;
+    int64_t looked_ms; /* at the running executable */
     struct verdict_evidence evidence;
     enum verdict verdict;
     uint64_t unseen;

@@ -1,7 +1,7 @@
-/* Keeps what the owner of the node has to know again after a kill (coord/owner.h), as owner.json in
- * agent.dir. It outlasts the journal, which starts afresh after a fork to a new chain id.
+/* Keeps what the owner of the node has to know again after a kill (coord/owner.h), as a part of
+ * owner.json. It outlasts the journal, which starts afresh after a fork to a new chain id.
  *
- *     {"version":1,"era":500,"era_version":"v2","owes_start":false,"lent":false,"held":false,
+ *     {"era":500,"versions":[{"fingerprint":"18f2c4","era":500}],"owes_start":false,"lent":false,"held":false,
  *      "maintenance":{"reason":"a new disk","expected_ms":600000},
  *      "requests":[{"id":7,"owner":"operator","kind":"install","target":"v2","turn":true,"era":500,"stage":"done"}]} */
 #include <assert.h>
@@ -9,8 +9,7 @@
 
 #include "node/base/json_value.h"
 #include "node/state/state.h"
-
-#define NAME "owner.json"
+#include "node/state/record_file.h"
 
 static_assert(REQUEST_VERSION_MAX == RUNTIME_TARGET_MAX, "a request holds any version's name");
 
@@ -39,6 +38,7 @@ static bool parse_request(const json_t *entry, struct request *request)
         .owner = find_word(in_text(entry, "owner"), owners, REQUEST_OWNER_COUNT),
         .kind = find_word(in_text(entry, "kind"), kinds, REQUEST_KIND_COUNT),
         .needs_turn = in_bool(entry, "turn"),
+        .is_forced = in_bool(entry, "forced"),
         .era = json_is_integer(era) ? (uint64_t)json_integer_value(era) : REQUEST_ANY_ERA,
         .stage = find_word(in_text(entry, "stage"), stages, REQUEST_STAGE_COUNT)};
     text_fit(request->version, sizeof request->version, "%s", in_text(entry, "target"));
@@ -60,6 +60,15 @@ static void parse_requests(const json_t *file, struct requests *requests)
     }
 }
 
+static void parse_versions(const json_t *list, struct era_versions *versions)
+{
+    for (size_t i = 0; i < ERA_VERSIONS_MAX; i++) {
+        const json_t *entry = json_array_get(list, i);
+        versions->list[i] = (struct era_version){in_fingerprint(entry, "fingerprint"),
+                                                 (uint64_t)in_number(entry, "era")};
+    }
+}
+
 /* Returns a number that changes with each flag of the record. */
 static uint32_t combine_flags(const struct agent *agent)
 {
@@ -71,7 +80,7 @@ static uint32_t combine_flags(const struct agent *agent)
 void agent_load_record(struct agent *agent)
 {
     struct agent_node *node = &agent->node;
-    json_t *file = json_load(agent_dir(agent), NAME);
+    json_t *file = record_load_part(agent_dir(agent), RECORD_OWNER);
     const json_t *maintenance = json_object_get(file, "maintenance");
     parse_requests(file, &agent->owner.requests);
     agent->owner.owes_start = in_bool(file, "owes_start");
@@ -80,7 +89,7 @@ void agent_load_record(struct agent *agent)
     agent->turn.kept.is_in_maintenance = json_is_object(maintenance);
     agent->turn.kept.expected_ms = in_number(maintenance, "expected_ms");
     text_fit(agent->turn.reason, sizeof agent->turn.reason, "%s", in_text(maintenance, "reason"));
-    text_fit(node->era_version, sizeof node->era_version, "%s", in_text(file, "era_version"));
+    parse_versions(json_object_get(file, "versions"), &agent->owner.versions);
     node->saved_flags = combine_flags(agent);
     json_decref(file);
 }
@@ -91,11 +100,25 @@ static json_t *build_requests_json(const struct requests *requests)
     for (uint32_t i = 0; i < requests->count; i++) {
         const struct request *request = &requests->list[i];
         json_array_append_new(
-            list, json_pack("{s:o, s:s, s:s, s:o, s:b, s:o?, s:s}", "id", json_number(request->id),
-                            "owner", owners[request->owner], "kind", kinds[request->kind], "target",
-                            json_text(request->version), "turn", request->needs_turn, "era",
-                            request->era == REQUEST_ANY_ERA ? NULL : json_number(request->era),
-                            "stage", stages[request->stage]));
+            list,
+            json_pack("{s:o, s:s, s:s, s:o, s:b, s:o?, s:s, s:b}", "id", json_number(request->id),
+                      "owner", owners[request->owner], "kind", kinds[request->kind], "target",
+                      json_text(request->version), "turn", request->needs_turn, "era",
+                      request->era == REQUEST_ANY_ERA ? NULL : json_number(request->era), "stage",
+                      stages[request->stage], "forced", request->is_forced));
+    }
+    return list;
+}
+
+static json_t *build_versions_json(const struct era_versions *versions)
+{
+    json_t *list = json_array();
+    for (size_t i = 0; i < ERA_VERSIONS_MAX; i++) {
+        const struct era_version *version = &versions->list[i];
+        if (version->fingerprint != 0 || version->era != 0)
+            json_array_append_new(list, json_pack("{s:o, s:o}", "fingerprint",
+                                                  json_fingerprint(version->fingerprint), "era",
+                                                  json_number(version->era)));
     }
     return list;
 }
@@ -107,9 +130,9 @@ static json_t *build_record_json(const struct agent *agent)
                               ? json_pack("{s:o, s:I}", "reason", json_text(agent->turn.reason),
                                           "expected_ms", (json_int_t)agent->turn.kept.expected_ms)
                               : NULL;
-    return json_pack("{s:i, s:o, s:o, s:b, s:b, s:b, s:o?, s:o}", "version", 1, "era",
-                     json_number(owner->requests.era), "era_version",
-                     json_text(agent->node.era_version), "owes_start", owner->owes_start, "lent",
+    return json_pack("{s:o, s:o, s:b, s:b, s:b, s:o?, s:o}", "era",
+                     json_number(owner->requests.era), "versions",
+                     build_versions_json(&owner->versions), "owes_start", owner->owes_start, "lent",
                      owner->is_lent, "held", agent->turn.kept.is_held, "maintenance", maintenance,
                      "requests", build_requests_json(&owner->requests));
 }
@@ -125,23 +148,6 @@ void agent_save_record(struct agent *agent)
     *has_changed |= combine_flags(agent) != agent->node.saved_flags;
     agent->node.saved_flags = combine_flags(agent);
     if (*has_changed)
-        *has_changed = !json_save(agent_dir(agent), NAME, build_record_json(agent), NULL);
-}
-
-void agent_record_era_version(struct agent *agent, const char *version)
-{
-    char *field = agent->node.era_version;
-    agent->owner.requests.has_changed |= strcmp(field, version) != 0;
-    snprintf(field, RUNTIME_TARGET_MAX, "%s", version);
-    agent_save_record(agent);
-}
-
-uint64_t agent_accept_request(struct agent *agent, enum request_owner owner, enum request_kind kind,
-                              const char *version, bool needs_turn)
-{
-    struct request wanted = {.owner = owner, .kind = kind, .needs_turn = needs_turn};
-    text_fit(wanted.version, sizeof wanted.version, "%s", version);
-    uint64_t id = requests_accept(&agent->owner.requests, &wanted);
-    agent_save_record(agent);
-    return id;
+        *has_changed =
+            !record_save_part(agent_dir(agent), RECORD_OWNER, build_record_json(agent), NULL);
 }

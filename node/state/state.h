@@ -174,9 +174,8 @@ struct node_restart {
 struct agent_node {
     struct wake *decision; /* for agent_decide() */
     struct node_restart restart;
-    bool awaits_upgrade; /* one at a height is due, has failed here, or has not succeeded yet */
-    char era_version[RUNTIME_TARGET_MAX]; /* seen working since the latest upgrade; "": not known */
-    uint32_t saved_flags;                 /* of owner.json */
+    bool awaits_upgrade;  /* one at a height is due, has failed here, or has not succeeded yet */
+    uint32_t saved_flags; /* of owner.json */
     struct runtime_facts facts;
     char kept[RUNTIME_KEPT_MAX], text[RUNTIME_TEXT_MAX];
     char failure[RUNTIME_TEXT_MAX]; /* of the latest failed step, for the gossip record */
@@ -461,11 +460,6 @@ int64_t agent_get_idle_gap_ms(const struct agent *agent);
 void agent_load_record(struct agent *agent);
 /* Writes owner.json if it has changed. After a failure the next call tries again. */
 void agent_save_record(struct agent *agent);
-/* Notes that the node has passed the latest upgrade with this version, and saves the record. */
-void agent_record_era_version(struct agent *agent, const char *version);
-/* Adds a request that the core or an upgrade has taken, saves it, and returns its id. */
-uint64_t agent_accept_request(struct agent *agent, enum request_owner owner, enum request_kind kind,
-                              const char *version, bool needs_turn);
 
 /* --- self.c --- */
 

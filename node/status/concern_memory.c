@@ -9,6 +9,7 @@
 #include "node/base/json_value.h"
 #include "node/status/concern.h"
 #include "node/status/status.h"
+#include "node/upgrade/agreed.h"
 
 #define NAME "concerns"
 #define VERSION 1
@@ -98,10 +99,14 @@ void concerns_add_from_before_restart(const struct agent *agent, struct concerns
     }
 }
 
-/* Returns whether the chain has dropped, before its time, the plan that the concern was about. */
+/* Returns whether the plan that the concern was about, voted or agreed, was dropped before its time. */
 static bool is_upgrade_cancelled(const struct agent *agent, const struct known_concern *known)
 {
     const struct chain_facts *facts = agent_facts(agent);
+    const struct agreed_record *agreed = agreed_summarize(agent).record;
+    if (agreed_is_plan(agreed, &agreed->plan) &&
+        message_is_same_case(known->about, agreed->plan.name))
+        return false;
     return known->due_ms > agent_now().ms && facts->plan_at.known &&
            !(facts->next.present && message_is_same_case(known->about, facts->next.name));
 }

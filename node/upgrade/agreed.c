@@ -38,12 +38,19 @@ static const char *find_reason_to_drop(const struct agent *agent,
     return NULL;
 }
 
-/* Returns whether the container has crashed, even if that was while no agent ran. Only its exit
- * status tells that from the operator's stop then. */
-static bool has_crashed_unseen(const struct agent *agent, const struct agreed_sight *sight)
+/* Returns whether the node has crashed while its supervisor's restarts are off for the plan, so that
+ * the agent has to do what that would. If a container has stopped while no agent ran, only its exit
+ * status tells a crash from the operator's stop. */
+static bool has_crashed_unattended(const struct agent *agent, const struct agreed_sight *sight)
 {
-    return sight->silent_ms >= CRASHED_MS && runtime_has_exited(agent->runtime) &&
-           keeper_get_facts(agent->upgrade->agreed->keeper)->has_crashed;
+    const struct agreed *agreed = agent->upgrade->agreed;
+    uint64_t falls = runtime_falls(agent->runtime);
+    bool has_exited = sight->silent_ms >= CRASHED_MS && runtime_has_exited(agent->runtime);
+    if (runtime_health(agent->runtime) != RUNTIME_DOWN || agreed_has_exited_silently(agent))
+        return false;
+    if (!*agreed->record.policy)
+        return has_exited && falls > 0 && agreed_is_unit_unattended(agent);
+    return falls > agreed->falls || (has_exited && keeper_get_facts(agreed->keeper)->has_crashed);
 }
 
 /* Advances the stage by what has happened to the node and its version. */
@@ -61,13 +68,10 @@ static void follow_node(struct agent *agent, bool ours, bool is_starting)
     agreed_judge_node(&next, &sight);
     if (next.stage == AGREED_HALTED && versions_is_current(agent, &next.plan))
         next.stage = AGREED_INSTALLED;
-    /* While the container's restarts are suspended, the agent does what the Engine would. */
-    uint64_t falls = agent->runtime ? runtime_falls(agent->runtime) : 0;
-    if (ours && *next.policy && (falls > agreed->falls || has_crashed_unseen(agent, &sight)) &&
-        next.stage != AGREED_HALTED && next.stage != AGREED_INSTALLED &&
-        runtime_health(agent->runtime) == RUNTIME_DOWN)
+    if (ours && next.stage != AGREED_HALTED && next.stage != AGREED_INSTALLED &&
+        has_crashed_unattended(agent, &sight))
         next.is_stuck = true;
-    agreed->falls = falls;
+    agreed->falls = agent->runtime ? runtime_falls(agent->runtime) : 0;
     (void)agreed_commit(agent, &next);
 }
 
@@ -153,6 +157,11 @@ static void keep_setting(struct agent *agent)
     else if (!*trouble.text && *record->policy && !keeper->can_change && *keeper->trouble.text)
         (void)fault_set(&trouble, "the container's restart policy %s cannot be put back: %.250s",
                         record->policy, keeper->trouble.text);
+    else if (!*trouble.text && agreed_has_exited_silently(agent))
+        (void)fault_set(
+            &trouble, "the node has exited, and its log_level hides whether it has halted at that "
+                      "height: if it has reported no error, `stagger upgrade go` installs the new "
+                      "version; otherwise `stagger reboot` starts the old one");
     else if (!*trouble.text && agreed_might_have_halted(agent))
         (void)fault_set(&trouble,
                         "the node does not answer, and might have halted at that height unseen, "
@@ -239,6 +248,9 @@ static bool has_trial_succeeded(struct agent *agent)
         return false;
     if (agreed->is_trial_seen)
         return !is_on_trial;
+    if (at_height->record.stage == SWITCH_DONE &&
+        switch_record_is_about(&at_height->record, &agreed->record.plan))
+        return true;
     if (!is_on_trial) {
         upgrade_trial_begin(agent, &agreed->record.plan);
         upgrade_trial_reset(agent);
@@ -259,6 +271,11 @@ static void finish_if_over(struct agent *agent)
     if ((!has_succeeded && !is_disarmed) || !is_clean || *record->policy)
         return;
     agreed_update_history(agent, has_succeeded);
+    if (agreed_is_unit_unattended(agent))
+        agent_say(agent, LEVEL_UNUSUAL,
+                  "upgrade %.60s is over, and nothing restarts the node after a panic: undo "
+                  "Restart=%s in its unit",
+                  record->plan.name, keeper_get_facts(agreed->keeper)->policy);
     agreed->is_trial_seen = false;
     agreed->trouble.text[0] = agreed->refusal.text[0] = '\0';
     (void)agreed_commit(agent, &(struct agreed_record){.stage = AGREED_NONE});
@@ -306,7 +323,8 @@ void agreed_add_start_facts(struct agent *agent, struct start_facts *facts)
     keep_setting(agent);
     publish_heights(agent);
     if (agreed_owns_setting(agent))
-        facts->is_at_halt_height = agreed->record.stage == AGREED_HALTED;
+        facts->is_at_halt_height =
+            agreed->record.stage == AGREED_HALTED || agreed_has_exited_silently(agent);
     else if (facts->is_at_halt_height) /* that was before the height was removed */
         facts->is_at_halt_height =
             halt_settings_block_start(agent->settings, agent->node.facts.shown, &ignored);
@@ -323,6 +341,8 @@ void agreed_take_start_answer(struct agent *agent, enum start_answer answer, str
                         "the node has halted at height %" PRIu64 " for upgrade %.60s, and starts "
                         "again with that version",
                         next.plan.height, next.plan.name);
+    else if (answer == START_NOT_AT_HALT_HEIGHT && agreed_has_exited_silently(agent))
+        *why = agreed->trouble;
     if (!is_starting || !start_is_allowed(answer) || next.stage == AGREED_NONE)
         return;
     agreed_node_forget(agent);
@@ -359,7 +379,7 @@ bool agreed_needs_restart(const struct agent *agent)
 {
     const struct agreed *agreed = agent->upgrade->agreed;
     return agreed->record.is_stuck && agreed->record.stage != AGREED_HALTED &&
-           agreed->is_file_set &&
+           agreed->is_file_set && zclock_mono() - agent->node.step_ms >= REFUSED_AGAIN_MS &&
            agreed->record.written == agreed_find_wanted_height(&agreed->record);
 }
 

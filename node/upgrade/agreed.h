@@ -4,7 +4,7 @@
  *     stagger upgrade prepare --name v2 --height 500
  *       |
  *       v
- *     agreed.json --> suspend the supervisor's restarts --> app.toml --> an ordinary turn --> armed
+ *     the record  --> suspend the supervisor's restarts --> app.toml --> an ordinary turn --> armed
  *                                                                                              |
  *     it signs <-- START <-- app.toml as before <-- backup, install <-- STOP <-- the node halts <+
  *                  \________________________ at_height.c, as for a voted plan ______________/

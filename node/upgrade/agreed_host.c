@@ -15,6 +15,21 @@ bool agreed_fears_restarts(const struct agreed_record *record, const struct keep
     return record->sdk != SDK_STAYS && keeper->restarts && !is_vouched_for;
 }
 
+bool agreed_is_unit_unattended(const struct agent *agent)
+{
+    const struct agreed *agreed = agent->upgrade->agreed;
+    const struct keeper_facts *keeper = keeper_get_facts(agreed->keeper);
+    return runtime_driver(agent->settings)->keeper == KEEPER_UNIT && keeper->is_known &&
+           !keeper->restarts && agreed->record.sdk != SDK_STAYS;
+}
+
+bool agreed_is_halt_unlogged(const struct agent *agent)
+{
+    const char *home = place_home(agent->settings);
+    return home && agent->upgrade->agreed->record.sdk != SDK_STAYS &&
+           halt_settings_hide_log_line(home);
+}
+
 /* Says who would restart the node after its halt, and how to prevent that. */
 static bool refuse_restarts(const struct agent *agent, const struct agreed_record *record,
                             struct fault *fault)
@@ -30,7 +45,7 @@ static bool refuse_restarts(const struct agent *agent, const struct agreed_recor
         return fault_set(
             fault,
             "%s%s, and its unit has Restart=%s: set Restart=on-abnormal under [Service] with "
-            "`sudo systemctl edit %.60s` until the upgrade is over",
+            "`sudo systemctl edit %.60s` until the upgrade is over; the agent restarts it in that time",
             ONE_MORE, doubt, keeper->policy,
             shell_quote_word(settings_text(agent->settings, SETTING_SYSTEMD_UNIT), unit));
     return fault_set(fault,

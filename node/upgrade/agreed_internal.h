@@ -25,7 +25,7 @@ struct agreed_watch {
 struct agreed {
     struct agreed_record record;
     bool is_unsaved;
-    struct fault damage;  /* of agreed.json, when the agent started */
+    struct fault damage;  /* of the record, when the agent started */
     struct fault trouble; /* what keeps the agent from doing its part */
     struct fault refusal; /* of the turn */
     struct keeper *keeper;
@@ -65,6 +65,9 @@ void agreed_node_look(struct agent *agent);
 void agreed_node_forget(struct agent *agent);
 /* Returns what is known of the node. `is_starting` means that it is about to be started. */
 struct agreed_sight agreed_node_get_sight(struct agent *agent, bool ours, bool is_starting);
+/* Returns whether a node that logs no halt has exited by itself, when it can have reached the height.
+ * Only the operator has it started then (A3). */
+bool agreed_has_exited_silently(const struct agent *agent);
 /* Returns the node's process, or 0 if it is not known. */
 int agreed_node_get_pid(const struct agent *agent);
 
@@ -73,6 +76,10 @@ int agreed_node_get_pid(const struct agent *agent);
 /* Returns whether the supervisor's restarts have to be off: a start could take the node past the
  * height. */
 bool agreed_fears_restarts(const struct agreed_record *record, const struct keeper_facts *keeper);
+/* Returns whether the node's unit does not restart it, as the plan demands. */
+bool agreed_is_unit_unattended(const struct agent *agent);
+/* Returns whether the node might exit at its halt height without a word. */
+bool agreed_is_halt_unlogged(const struct agent *agent);
 /* Checks what arming needs of this host, as far as it is known. The fault says what to change. */
 MUST_CHECK bool agreed_check_host(const struct agent *agent, const struct agreed_record *record,
                                   struct fault *fault);

@@ -219,19 +219,41 @@ struct agreed_sight agreed_node_get_sight(struct agent *agent, bool ours, bool i
                                  .logged = watch->logged};
 }
 
-bool agreed_might_have_halted(const struct agent *agent)
+static bool has_loaded_plan(const struct agreed_record *record)
+{
+    return record->stage == AGREED_PLANNED && record->loaded == record->plan.height;
+}
+
+/* Returns whether the chain has probably come to the plan's height. */
+static bool has_height_come(const struct agent *agent)
 {
     const struct agreed_record *record = &agent->upgrade->agreed->record;
-    const struct agreed_watch *watch = &agent->upgrade->agreed->watch;
-    int64_t silent_ms = zclock_mono() - watch->latest_ms;
-    if (record->stage != AGREED_PLANNED || record->loaded != record->plan.height ||
-        silent_ms < UNSEEN_MS || node_log_is_available(&watch->log))
-        return false;
+    int64_t silent_ms = zclock_mono() - agent->upgrade->agreed->watch.latest_ms;
     uint64_t stored = agent->upgrade->node.stored, journaled = agent->found.head.n;
     uint64_t by_clock =
         (stored > journaled ? stored : journaled) + (uint64_t)(silent_ms / agent_pace_ms(agent));
     return by_clock >= record->plan.height ||
            node_height_estimate_head(agent) >= record->plan.height;
+}
+
+bool agreed_has_exited_silently(const struct agent *agent)
+{
+    if (!agent->runtime || agent->node.step != STEP_NONE || runtime_falls(agent->runtime) == 0 ||
+        runtime_health(agent->runtime) == RUNTIME_UP ||
+        !has_loaded_plan(&agent->upgrade->agreed->record))
+        return false;
+    bool is_unknown = (!agent_is_ready(agent) || agent->upgrade->node.is_catching_up) &&
+                      !agent->node.facts.has_logged_failure;
+    return (is_unknown || has_height_come(agent)) && agreed_is_halt_unlogged(agent);
+}
+
+bool agreed_might_have_halted(const struct agent *agent)
+{
+    const struct agreed_watch *watch = &agent->upgrade->agreed->watch;
+    return agreed_has_exited_silently(agent) ||
+           (zclock_mono() - watch->latest_ms >= UNSEEN_MS &&
+            has_loaded_plan(&agent->upgrade->agreed->record) &&
+            !node_log_is_available(&watch->log) && has_height_come(agent));
 }
 
 static void cancel_query(struct agent *agent)

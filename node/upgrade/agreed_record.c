@@ -1,14 +1,13 @@
-/* Reads and writes agreed.json (agreed_record.h). */
+/* Reads and writes the record of an agreed height (agreed_record.h). */
 #include "node/upgrade/agreed_record.h"
 
 #include <string.h>
 
 #include "node/base/file.h"
 #include "node/base/json_value.h"
+#include "node/state/record_file.h"
 
-#define NAME "agreed.json"
 #define VERSION 1
-#define SIZE_LIMIT 4096
 
 static const char *const stages[] = {"none",   "planned",   "halted", "installed",
                                      "missed", "cancelled", NULL};
@@ -69,31 +68,26 @@ static struct agreed_record decode_record(const json_t *object)
 
 bool agreed_record_load(const char *dir, struct agreed_record *record, struct fault *fault)
 {
-    char text[SIZE_LIMIT];
-    size_t size = 0;
-    bool missing = false;
+    json_t *object = record_load_part(dir, RECORD_AGREED);
     *record = (struct agreed_record){.stage = AGREED_NONE};
-    if (!file_load(dir, NAME, text, sizeof text, &size, &missing, fault))
-        return missing || fault_within(fault, NAME);
-    json_t *object = json_loadb(text, size, 0, NULL);
+    if (!object)
+        return true;
     const struct agreed_record found = decode_record(object);
     bool good = in_number(object, "version") == VERSION && found.stage != AGREED_NONE &&
                 *found.plan.name && in_number(object, "height") > 0;
     json_decref(object);
     if (!good)
-        return fault_set(fault, "%.200s/" NAME " is damaged, or of a newer stagger", dir);
+        return fault_set(
+            fault, "the record of an agreed height in %.200s is damaged, or of a newer stagger",
+            dir);
     *record = found;
     return true;
 }
 
 bool agreed_record_save(const char *dir, const struct agreed_record *record, struct fault *fault)
 {
-    if (record->stage != AGREED_NONE)
-        return json_save(dir, NAME, encode_record(record), fault) || fault_within(fault, NAME);
-    struct agreed_record left;
-    (void)file_remove(dir, NAME);
-    return (agreed_record_load(dir, &left, fault) && left.stage == AGREED_NONE) ||
-           fault_set(fault, "%.200s/" NAME " cannot be removed", dir);
+    json_t *object = record->stage == AGREED_NONE ? NULL : encode_record(record);
+    return record_save_part(dir, RECORD_AGREED, object, fault);
 }
 
 bool agreed_record_equals(const struct agreed_record *one, const struct agreed_record *other)

@@ -1,4 +1,4 @@
-/* Records an upgrade at an agreed height (agreed.h) in `agreed.json` in the agent's folder, and
+/* Records an upgrade at an agreed height (agreed.h) as a part of owner.json, and
  * decides from it what the node's halt-height has to be. The rules here read no clock and open
  * nothing.
  *
@@ -79,7 +79,7 @@ struct agreed_sight {
 /* Reads the record; its stage is AGREED_NONE if there is none. Fails if the file is damaged. */
 MUST_CHECK bool agreed_record_load(const char *dir, struct agreed_record *record,
                                    struct fault *fault);
-/* Saves the record durably, or removes the file if its stage is AGREED_NONE. */
+/* Saves the record durably, or removes it if its stage is AGREED_NONE. */
 MUST_CHECK bool agreed_record_save(const char *dir, const struct agreed_record *record,
                                    struct fault *fault);
 bool agreed_record_equals(const struct agreed_record *one, const struct agreed_record *other);

@@ -58,8 +58,11 @@ void agreed_report_describe(const struct agent *agent, char *text, size_t size)
     if (record->stage == AGREED_NONE)
         snprintf(text, size, "the upgrade is cancelled, and the node will not halt for it");
     else if (record->stage == AGREED_PLANNED)
-        snprintf(text, size, "upgrade %.60s comes at the agreed height %" PRIu64 ": %s", name,
-                 height, arming);
+        snprintf(text, size, "upgrade %.60s comes at the agreed height %" PRIu64 ": %s%s", name,
+                 height, arming,
+                 agreed_is_halt_unlogged(agent)
+                     ? "; set the node's log_level to info, or the agent might miss its halt"
+                     : "");
     else if (record->stage == AGREED_MISSED)
         snprintf(text, size,
                  "the node did not halt at the agreed height %" PRIu64

@@ -147,8 +147,6 @@ static void check_halt_settings(struct agent *agent, bool ours)
     if (agent->node.halted && lives && !ends && !facts->halted)
         facts->restart_plan = &height_restart_only;
     agent->node.halted = facts->halted || facts->restart_plan;
-    if (agreed_needs_restart(agent))
-        facts->restart_plan = &height_restart_only;
     if (!facts->restart_plan && upgrade_trial_needs_restart(agent))
         facts->restart_plan = &at_height->trial.plan;
     facts->keeps_version = at_height->is_supervised && !upgrade_trial_is_replaced(agent);
@@ -232,6 +230,7 @@ static void gather_facts(struct agent *agent, bool ours)
         at_height->heard_ms = zclock_mono();
     if (ours && own->ours && is_in_tree)
         upgrade_info_advance_batch(tree, own->latest.n);
+    at_height->is_repeated = supervised_is_upgrade_repeated(agent, says_so);
     *facts = (struct height_facts){.now = {zclock_mono()},
                                    .asked = versions_read_pending(agent, says_so),
                                    .says_so = says_so,
@@ -285,7 +284,8 @@ static void check_upgrade_readiness(struct agent *agent)
                         plan_read_info(agent, plan->name));
     if (plan->height > 0)
         space_check_poll(&agent->upgrade->room, agent->loop, agent->settings);
-    if (plan->height > 0 && versions_check_host(agent, &now))
+    if (plan->height > 0 && versions_check_host(agent, &now) &&
+        versions_check_image_matters(agent, &now))
         (void)fault_set(&now, "%s", agent->upgrade->room.text);
     if (*now.text && strcmp(now.text, at_height->hindrance.text) != 0)
         agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s at height %" PRIu64 ": %.280s", plan->name,

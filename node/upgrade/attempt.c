@@ -1,5 +1,8 @@
 /* Builds and installs the data of an upgrade's attempt, and protects the signing state
  * (attempt.h). */
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* realpath */
+#endif
 #include "node/upgrade/attempt.h"
 
 #include <errno.h>
@@ -21,6 +24,7 @@
 #include "node/backup/tree.h"
 #include "proto/base/input.h"
 #include "node/base/marked.h"
+#include "node/backup/swap.h"
 
 #define STATE "priv_validator_state.json"
 #define HELD PLACE_HELD
@@ -77,12 +81,21 @@ static int read_attempt_number(const char *plan, const char *data)
     return read_plan_note(data, MARK, plan, number) ? (int)strtol(number, NULL, 10) : -1;
 }
 
-/* Puts genesis.json from folder `from` into folder `to`: as a hard link if both are on one disk, or
- * else as a copy. */
-static bool link_or_copy_genesis(int from, int to, struct fault *fault)
+/* Puts the genesis.json of the folder `from`, or the file to which that points, into the folder `to`:
+ * as a hard link if both are on one disk, or else as a copy. */
+static bool link_or_copy_genesis(const char *from, int to, struct fault *fault)
 {
-    return linkat(from, GENESIS, to, GENESIS, AT_SYMLINK_FOLLOW) == 0 ||
-           tree_copy_file(from, to, GENESIS, fault);
+    char path[COSMOVISOR_PATH_MAX + sizeof GENESIS], real[PATH_MAX];
+    snprintf(path, sizeof path, "%s/" GENESIS, from);
+    if (linkat(AT_FDCWD, path, to, GENESIS, AT_SYMLINK_FOLLOW) == 0)
+        return true;
+    if (!realpath(path, real))
+        return errno == ENOENT || disk_fault(path, fault);
+    const char *name = strrchr(real, '/') + 1;
+    snprintf(path, sizeof path, "%.*s", (int)(name - real), real);
+    int OPENED folder = disk_folder(path, fault);
+    return folder >= 0 && tree_copy_file(folder, to, name, fault) &&
+           (renameat(to, name, to, GENESIS) == 0 || disk_fault(real, fault));
 }
 
 /* Recursively removes the relative path `within` from HOME/data-upgrade, or that whole folder if
@@ -101,12 +114,11 @@ static bool create_upgrade_folder(const struct attempt_work *work)
     char config[COSMOVISOR_PATH_MAX], line[SMALL];
     snprintf(config, sizeof config, "%s/config", attempt->home);
     snprintf(line, sizeof line, "%s %s\n", attempt->plan, attempt->before);
-    int OPENED from = disk_folder(config, work->fault);
-    if (from < 0 || !remove_from_upgrade_folder(work, NULL))
+    if (!remove_from_upgrade_folder(work, NULL))
         return false;
     int OPENED to = marked_create(AT_FDCWD, work->store, "upgrade", work->data, work->fault);
     return to >= 0 && attempt_set_owner(work, work->store) &&
-           link_or_copy_genesis(from, to, work->fault) &&
+           link_or_copy_genesis(config, to, work->fault) &&
            write_text_file(work, work->store, PLAN, line);
 }
 
@@ -161,6 +173,28 @@ static bool are_halt_data_aside(const struct attempt_work *work)
             access(path, F_OK) == 0);
 }
 
+/* Locks the node's data, so that no node can start on them while the returned descriptor is open.
+ * Returns -1 with a fault, as when the node runs. */
+static int lock_node_data(const struct attempt_work *work, struct fault *fault)
+{
+    struct backup backup = {.data = ""};
+    snprintf(backup.tree.home, sizeof backup.tree.home, "%s", work->attempt->home);
+    snprintf(backup.data, sizeof backup.data, "%s", work->data);
+    return backup_lock(&backup, fault);
+}
+
+/* Finishes a change of the data that was interrupted. Once the data of the halt are safe, one that
+ * cannot be finished is given up, since the attempt replaces whatever it has left. */
+static bool settle_earlier_change(const struct attempt_work *work)
+{
+    struct swap swap = {.home = work->attempt->home, .data = work->data};
+    if (!swap_has_record(swap.home))
+        return true;
+    int OPENED lock = lock_node_data(work, work->fault);
+    return lock >= 0 && (swap_settle(&swap, false, work->fault) ||
+                         (are_halt_data_aside(work) && swap_abandon(&swap, work->fault)));
+}
+
 /* Fills in the paths and the owner of the data, and creates the upgrade's folder if this plan
  * has none. */
 static bool open_attempt_work(struct attempt_work *work)
@@ -169,7 +203,7 @@ static bool open_attempt_work(struct attempt_work *work)
     char before[SMALL];
     struct stat about;
     if (!place_check_signing_state_path(attempt->home, work->fault) ||
-        !locate_upgrade_folder(attempt->home, work))
+        !locate_upgrade_folder(attempt->home, work) || !settle_earlier_change(work))
         return false;
     bool aside = are_halt_data_aside(work) || access(work->data, F_OK) != 0;
     snprintf(work->halt, sizeof work->halt, "%s%s", aside ? work->store : work->data,
@@ -179,16 +213,6 @@ static bool open_attempt_work(struct attempt_work *work)
     work->uid = about.st_uid;
     work->gid = about.st_gid;
     return read_plan_note(work->store, PLAN, attempt->plan, before) || create_upgrade_folder(work);
-}
-
-/* Locks the node's data, so that no node can start on them while the returned descriptor is open.
- * Returns -1 with a fault, as when the node runs. */
-static int lock_node_data(const struct attempt_work *work, struct fault *fault)
-{
-    struct backup backup = {.data = ""};
-    snprintf(backup.tree.home, sizeof backup.tree.home, "%s", work->attempt->home);
-    snprintf(backup.data, sizeof backup.data, "%s", work->data);
-    return backup_lock(&backup, fault);
 }
 
 /* --- the signing state --- */
@@ -259,9 +283,9 @@ bool attempt_unhide_signing_state(const char *home, struct fault *fault)
 /* Writes what the validator has signed last as the signing state of `data`, under the name HELD, so
  * that it cannot sign twice. A state that is that far already stays, because it also holds the
  * signature. */
-static bool raise_signing_state(const struct attempt_work *work, const char *data)
+static bool raise_signing_state(const struct attempt_work *work, const char *data,
+                                const struct ladder_signed *own)
 {
-    const struct ladder_signed *own = &work->attempt->own;
     char text[160];
     struct ladder_signed now;
     if (read_signing_state(data, &now) && !ladder_signed_after(*own, now))
@@ -361,20 +385,28 @@ static bool copy_halt_data(const struct attempt_work *work, const char *data)
     return to >= 0 && tree_copy(&copy, work->fault);
 }
 
-/* Creates the folder `part` for one attempt: either data/ as a copy of the data at the halt, or an
- * empty data/ and a genesis.json, whose SHA-256 goes to `genesis`. Adds the signing state and the
- * file MARK to data/. */
-static bool build_attempt_folder(const struct attempt_work *work, const char *part,
-                                 uint8_t genesis[HASH_SIZE])
+/* Creates the attempt's data in this folder: a copy of those of the halt, or none for a genesis. The
+ * file MARK comes last, and shows that they are whole. */
+static bool build_attempt_data(const struct attempt_work *work, const char *folder)
 {
     const struct attempt *attempt = work->attempt;
     char data[COSMOVISOR_PATH_MAX], line[SMALL];
-    snprintf(data, sizeof data, "%.4000s/data", part);
+    snprintf(data, sizeof data, "%.4000s/data", folder);
     snprintf(line, sizeof line, "%s %" PRIu32 "\n", attempt->plan, attempt->rung.attempt);
-    return create_owned_folder(work, part) && create_owned_folder(work, data) &&
-           (attempt->rung.form == FORM_DATA ? copy_halt_data(work, data)
-                                            : attempt_write_genesis(work, part, genesis)) &&
-           raise_signing_state(work, data) && write_text_file(work, data, MARK, line);
+    return create_owned_folder(work, data) &&
+           (attempt->rung.form != FORM_DATA || copy_halt_data(work, data)) &&
+           raise_signing_state(work, data, &attempt->own) &&
+           write_text_file(work, data, MARK, line);
+}
+
+/* Creates the folder `part` with the attempt's data, and its genesis.json if it needs one, whose
+ * SHA-256 goes to `genesis`. */
+static bool build_attempt_folder(const struct attempt_work *work, const char *part,
+                                 uint8_t genesis[HASH_SIZE])
+{
+    return create_owned_folder(work, part) &&
+           (work->attempt->rung.form == FORM_DATA || attempt_write_genesis(work, part, genesis)) &&
+           build_attempt_data(work, part);
 }
 
 bool attempt_make(const struct attempt *attempt, const char *scratch, uint8_t genesis[HASH_SIZE],
@@ -398,71 +430,62 @@ bool attempt_make(const struct attempt *attempt, const char *scratch, uint8_t ge
 
 /* --- installing --- */
 
-/* Syncs the folder `name`, relative to `beside`, so that renames in it are durable. */
-static bool sync_folder(int beside, const char *name, struct fault *fault)
-{
-    int OPENED fd = openat(beside, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return (fd >= 0 && fsync(fd) == 0) || disk_fault("its folder", fault);
-}
-
-/* Moves HOME/data into HOME/data-upgrade, which is open as `store`. The chain's original data stay
- * there as halt/, without their signing state; those of a failed attempt are deleted. */
-static bool move_data_aside(const struct attempt_work *work, int store)
-{
-    const char *name = are_halt_data_aside(work) ? "left" : "halt";
-    if (access(work->data, F_OK) == 0 && (!remove_from_upgrade_folder(work, name) ||
-                                          renameat(AT_FDCWD, work->data, store, name) != 0))
-        return disk_fault(work->data, work->fault);
-    return sync_folder(store, "..", work->fault) && sync_folder(store, ".", work->fault) &&
-           remove_from_upgrade_folder(work, "left") &&
-           remove_from_upgrade_folder(work, "halt/" STATE) &&
-           remove_from_upgrade_folder(work, "halt/" HELD);
-}
-
 /* Returns whether the node's data are already those of this attempt. */
 static bool is_attempt_installed(const struct attempt_work *work)
 {
     return read_attempt_number(work->attempt->plan, work->data) == (int)work->attempt->rung.attempt;
 }
 
-/* Moves the node's data aside and renames the attempt's data into their place, unless that is done
- * already. */
-static bool install_attempt_data(const struct attempt_work *work)
+/* Adds the steps that replace the node's data by those in the attempt's `folder`, which are made again
+ * if they have been used. The chain's original data stay as halt/; those of an attempt are removed. */
+static bool plan_data(const struct attempt_work *work, const char *folder, struct swap *swap)
 {
-    char from[COSMOVISOR_PATH_MAX];
-    int OPENED store = disk_folder(work->store, work->fault);
-    if (store < 0 || is_attempt_installed(work))
-        return store >= 0;
-    snprintf(from, sizeof from, "%s/%" PRIu32 "/data", work->store, work->attempt->rung.attempt);
-    if (access(from, F_OK) != 0)
-        return disk_fault(from, work->fault);
-    return move_data_aside(work, store) &&
-           (rename(from, work->data) == 0 || disk_fault(from, work->fault)) &&
-           sync_folder(store, "..", work->fault) && sync_folder(store, ".", work->fault);
+    char data[COSMOVISOR_PATH_MAX], aside[COSMOVISOR_PATH_MAX];
+    struct ladder_signed own = work->attempt->own;
+    snprintf(data, sizeof data, "%.4000s/data", folder);
+    snprintf(aside, sizeof aside, "%s/%s", work->store,
+             are_halt_data_aside(work) ? "left" : "halt");
+    if (read_attempt_number(work->attempt->plan, data) < 0 &&
+        (!remove_from_upgrade_folder(work, data + strlen(work->store) + 1) ||
+         !build_attempt_data(work, folder)))
+        return false;
+    if (is_attempt_installed(work))
+        (void)read_signing_state(work->data, &own);
+    if (access(work->data, F_OK) == 0)
+        swap_add(swap, SWAP_OUT, work->data, aside);
+    swap_add(swap, SWAP_IN, data, work->data);
+    return raise_signing_state(work, data, &own) && remove_from_upgrade_folder(work, "left");
 }
 
-/* Replaces config/genesis.json by the attempt's genesis, if it has one. It renames, and never
- * writes to the old file, because HOME/data-upgrade has a hard link to that. */
-static bool install_attempt_genesis(const struct attempt_work *work)
+/* Adds the step that replaces config/genesis.json by the one in the attempt's `folder`. It renames,
+ * and never writes to the old file, because HOME/data-upgrade has a hard link to that. */
+static bool plan_genesis(const struct attempt_work *work, const char *folder, struct swap *swap)
+{
+    char draft[PLACE_MAX], from[PLACE_MAX + sizeof GENESIS], to[PLACE_MAX];
+    snprintf(draft, sizeof draft, "%s/config/" DRAFT, swap->home);
+    snprintf(from, sizeof from, "%s/" GENESIS, draft);
+    snprintf(to, sizeof to, "%s/config/" GENESIS, swap->home);
+    if (!marked_remove(AT_FDCWD, draft, NULL, &(struct mark_owner){.data = work->data},
+                       work->fault))
+        return false;
+    int OPENED opened = swap_create_folder(swap, draft, "genesis", work->fault);
+    swap_add(swap, SWAP_LINK, from, to);
+    return opened >= 0 && link_or_copy_genesis(folder, opened, work->fault) &&
+           (fsync(opened) == 0 || disk_fault(draft, work->fault));
+}
+
+static bool swap_attempt_in(const struct attempt_work *work)
 {
     const struct attempt *attempt = work->attempt;
-    const struct mark_owner owner = {.data = work->data};
-    char path[COSMOVISOR_PATH_MAX];
-    if (attempt->rung.form == FORM_DATA)
-        return true;
-    snprintf(path, sizeof path, "%s/%" PRIu32, work->store, attempt->rung.attempt);
-    int OPENED from = disk_folder(path, work->fault);
-    snprintf(path, sizeof path, "%s/config", attempt->home);
-    int OPENED config = from < 0 ? -1 : disk_folder(path, work->fault);
-    snprintf(path, sizeof path, "%s/config/" DRAFT, attempt->home);
-    if (config < 0 || !marked_remove(config, DRAFT, NULL, &owner, work->fault) ||
-        !create_owned_folder(work, path))
-        return false;
-    int OPENED draft = disk_folder(path, work->fault);
-    return draft >= 0 && link_or_copy_genesis(from, draft, work->fault) &&
-           ((renameat(draft, GENESIS, config, GENESIS) == 0 && fsync(config) == 0) ||
-            disk_fault(path, work->fault)) &&
-           marked_remove(config, DRAFT, NULL, &owner, work->fault);
+    struct swap swap = {.home = attempt->home, .data = work->data};
+    char folder[COSMOVISOR_PATH_MAX];
+    bool needs_data = attempt->is_fresh || !is_attempt_installed(work);
+    snprintf(folder, sizeof folder, "%s/%" PRIu32, work->store, attempt->rung.attempt);
+    if ((!needs_data || plan_data(work, folder, &swap)) &&
+        (attempt->rung.form == FORM_DATA || plan_genesis(work, folder, &swap)))
+        return swap_commit(&swap, work->fault);
+    swap_cancel(&swap);
+    return false;
 }
 
 bool attempt_install(const struct attempt *attempt, struct fault *fault)
@@ -472,8 +495,10 @@ bool attempt_install(const struct attempt *attempt, struct fault *fault)
     if (!open_attempt_work(&work))
         return false;
     int OPENED lock = lock_node_data(&work, &runs);
-    if (lock < 0 && !is_attempt_installed(&work))
-        return fault_set(fault, "%s", runs.text);
-    return lock < 0 || (install_attempt_data(&work) && raise_signing_state(&work, work.data) &&
-                        install_attempt_genesis(&work));
+    if (lock < 0)
+        return is_attempt_installed(&work) || fault_set(fault, "%s", runs.text);
+    return swap_attempt_in(&work) && raise_signing_state(&work, work.data, &attempt->own) &&
+           remove_from_upgrade_folder(&work, "left") &&
+           remove_from_upgrade_folder(&work, "halt/" STATE) &&
+           remove_from_upgrade_folder(&work, "halt/" HELD);
 }

@@ -14,7 +14,8 @@
  *                         or converts the old binary's export into the next genesis or the
  *                         rollback genesis --> N/genesis.json
  *                         or, if those data end too early, downloads the genesis from other nodes
- *     attempt_install()   HOME/data --> halt;  N/data --> HOME/data;  the genesis
+ *     attempt_install()   HOME/data --> halt;  N/data --> HOME/data;  the genesis: one change
+ *                         of node/backup/swap.h, like a restore
  *
  * The runtime exchanges the binary (node/runtime/runtime.h), and says how to run the old and the
  * new one next to the node. So this is the same for all drivers. What root creates is given to
@@ -45,6 +46,7 @@ struct attempt {
     char chain_id[CHAIN_ID_MAX];     /* of the chain that it makes */
     char **program, **next;          /* commands of the old and new binary, to make a genesis */
     bool programs_need_root;         /* as in struct runtime_beside */
+    bool is_fresh; /* attempt_install() replaces the data even if they are the attempt's already */
     struct ladder_rung rung;
     struct height last; /* the block at which the old chain has halted */
     uint64_t time;      /* of the plan, Unix */

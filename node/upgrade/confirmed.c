@@ -37,9 +37,8 @@ static void format_plan_fingerprint(const struct query_plan *plan, char text[TEX
  * has not reported its plans. */
 static const struct query_plan *find_latest_plan(const struct agent *agent)
 {
-    const struct chain_facts *facts = agent_facts(agent);
-    const struct query_plan *plan = facts->next.present ? &facts->next : &facts->current;
-    return facts->plan_at.known && plan->present ? plan : NULL;
+    const struct query_plan *plan = plan_find_latest(agent);
+    return agent_facts(agent)->plan_at.known && plan->present ? plan : NULL;
 }
 
 bool confirmed_save_plan(const struct agent *agent, struct fault *fault)

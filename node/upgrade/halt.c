@@ -328,8 +328,8 @@ static void follow_scheduled_plan(struct halt *halt)
     plan = past ? NULL : plan;
     if (plan)
         event.plan.plan = make_ladder_plan(halt, plan);
-    else if (!past && facts->plan_at.endpoint > 0 && upgrade_now(agent).ms >= m->plan.time.ms)
-        return; /* the others have gone on, and our own node has not said so */
+    else if (!past && !plan_is_cancellation_known(agent, m->plan.time))
+        return;
     bool same = memcmp(m->plan.id, event.plan.plan.id, HASH_SIZE) == 0;
     bool none = m->state == LADDER_NONE, planned = halt_is_planned(halt);
     bool news = plan ? (none || planned || m->state == LADDER_PROVEN) && (none || !same) : planned;
@@ -474,6 +474,7 @@ void halt_poll(struct halt *halt)
     if (halt->broken && !agent->log.journal_unsynced && persist_state(halt))
         start_state_machine(halt);
     adapt_policy_to_role(halt);
+    halt->policy.reached = node_height_find_reached(agent);
     voters_follow_set(halt);
     start_without_chain(halt);
     if (!halt->begun && !agent->life.suspended && halt->voters.roll.count > 0 &&
@@ -491,7 +492,7 @@ void halt_poll(struct halt *halt)
         halt_update_confirmation_need(halt);
         rehearse_if_due(halt);
     }
-    halt_follow_rollback(halt);
+    halt_follow_validators(halt);
     finish_if_final(halt);
 }
 

@@ -1,49 +1,63 @@
-/* Lets a node that is not a validator follow a rollback. It takes no part in gossip, so it cannot
- * hear that the validators have abandoned an attempt. But the old chain then starts again from a
- * genesis, at a height that everyone can compute, and the nodes of chain.others show that block.
- * Validators that need this sentry cannot make it alone, so it is enough that one waits for it.
+/* Lets a node that is not a validator find the attempt that the validators are in. It takes no part
+ * in gossip, so it hears neither of a halt that it has missed nor of a rollback. But each attempt
+ * with a genesis begins at a height of its own, and the nodes of chain.others show it. Validators
+ * that need this sentry cannot make a block alone, so it is enough that one waits for the first.
  *
- *     block --(it is missing)--> status --(it has no block at all)--> consensus_state */
-#include <inttypes.h>
+ *     status --+-- it has blocks --> block: has the earliest no parent?
+ *              +-- it has none ----> consensus_state: for which does it wait? */
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/upgrade/internal.h"
 #include "node/rpc/reply.h"
 #include "node/rpc/reply_consensus.h"
-#include "node/upgrade/internal.h"
 
 #define ASK_MS 2000
-#define STILL_MS 20000   /* a node that gets blocks of its attempt takes no one's word against it */
-#define ATTEMPTS_AHEAD 3 /* the validators can have abandoned several */
+#define STILL_MS 20000 /* a node that gets blocks takes no one's word against them */
+
+/* Returns whether the plan's time has passed, and the node neither halts for it nor gets blocks. */
+static bool might_have_missed_halt(const struct halt *halt)
+{
+    return halt_is_planned(halt) && halt->core.behind.n == 0 && !halt->policy.asks &&
+           instant_since(agent_now(), halt->core.memory.plan.time) >= STILL_MS &&
+           zclock_mono() - halt->agent->guard.progress.rose_ms >= STILL_MS;
+}
 
 /* Returns whether the follower's attempt has begun, can still be abandoned, and makes no blocks. */
 static bool is_attempt_in_doubt(const struct halt *halt)
 {
     const struct ladder_memory *m = &halt->core.memory;
     bool has_blocks = m->seen.n > 0 && instant_since(agent_clock(halt->agent), m->since) < STILL_MS;
-    return halt->begun && ladder_is_follower(&halt->core) && m->begun && !m->over && !has_blocks &&
-           m->state != LADDER_STOPPING && m->left <= m->attempt;
+    return m->begun && !m->over && !has_blocks && m->state != LADDER_STOPPING &&
+           m->left <= m->attempt;
 }
 
-/* Returns the first height of the attempt that was asked for. */
-static struct height find_first_height(const struct halt *halt)
+static bool needs_guidance(const struct halt *halt)
 {
-    const struct ladder_memory *m = &halt->core.memory;
-    return ladder_rung(m->plan.kind, m->last, halt->policy.trial, halt->follow.attempt).first;
+    return halt->begun && ladder_is_follower(&halt->core) &&
+           (might_have_missed_halt(halt) || is_attempt_in_doubt(halt));
 }
 
-/* Abandons this node's attempt, since that endpoint is in the later one that was asked for. */
-static void follow_endpoint(struct halt *halt, uint32_t endpoint)
+/* Tells the ladder that the endpoint's chain begins at `first`. */
+static void report_first_height(struct halt *halt, uint32_t endpoint, uint64_t first,
+                                bool is_new_id)
 {
-    if (halt->follow.attempt <= halt->core.memory.attempt || !is_attempt_in_doubt(halt))
+    const struct ladder_memory before = halt->core.memory;
+    struct ladder_event event = {.kind = LADDER_SHOWN};
+    if (!needs_guidance(halt))
         return;
-    agent_say(halt->agent, LEVEL_UNUSUAL,
-              "upgrade %.60s: %s shows that the validators have returned to the previous version",
-              halt->kept.name, rpc_endpoint_url(halt->agent->rpc, endpoint));
-    halt->event(halt, (struct ladder_event){.kind = LADDER_OPERATOR, .command = LADDER_GIVE_UP});
+    event.shown.first = height_at(first);
+    event.shown.is_new_id = is_new_id;
+    event.shown.stored = height_at(halt->agent->upgrade->node.stored);
+    event.shown.missed = node_height_bound_missed_blocks(halt->agent, before.plan.time);
+    halt->event(halt, event);
+    if (halt->core.memory.left > before.left)
+        agent_say(
+            halt->agent, LEVEL_UNUSUAL,
+            "upgrade %.60s: %s shows that the validators have returned to the previous version",
+            halt->kept.name, rpc_endpoint_url(halt->agent->rpc, endpoint));
 }
 
-/* Follows a node that waits for the first block of that attempt. */
 static void on_round_answered(void *owner, const struct rpc_answer *answer)
 {
     struct halt *halt = owner;
@@ -52,54 +66,51 @@ static void on_round_answered(void *owner, const struct rpc_answer *answer)
     halt->follow.ticket = 0;
     if (answer->outcome != RPC_OK || !reply_consensus(answer->result, &round, &ignored))
         return;
-    if ((uint64_t)round.height == find_first_height(halt).n)
-        follow_endpoint(halt, answer->endpoint);
+    report_first_height(halt, answer->endpoint, (uint64_t)round.height, false);
     reply_consensus_destroy(&round);
 }
 
-/* Asks for which height a node waits, if it has the old id and no block. */
-static void on_status_answered(void *owner, const struct rpc_answer *answer)
-{
-    struct halt *halt = owner;
-    struct reply_status status;
-    struct fault ignored;
-    halt->follow.ticket = 0;
-    if (answer->outcome == RPC_OK && reply_status(answer->result, &status, &ignored) &&
-        status.latest_height == 0 && strcmp(status.chain_id, halt->agent->self.chain_id) == 0)
-        halt->follow.ticket = rpc_call(halt->agent->rpc, "consensus_state", NULL, answer->endpoint,
-                                       on_round_answered, halt);
-}
-
-/* Follows a node on which the block that was asked for begins a chain with the old id. */
 static void on_block_answered(void *owner, const struct rpc_answer *answer)
 {
     struct halt *halt = owner;
     const json_t *header = json_object_get(json_object_get(answer->result, "block"), "header");
     const json_t *parent = json_object_get(json_object_get(header, "last_block_id"), "hash");
+    uint64_t height;
     halt->follow.ticket = 0;
-    if (answer->outcome != RPC_OK || !json_is_string(parent))
-        halt->follow.ticket = rpc_call(halt->agent->rpc, "status", NULL, halt->follow.endpoint,
-                                       on_status_answered, halt);
-    else if (json_string_length(parent) == 0 &&
-             strcmp(in_text(header, "chain_id"), halt->agent->self.chain_id) == 0)
-        follow_endpoint(halt, answer->endpoint);
+    if (answer->outcome == RPC_OK && json_is_string(parent) && json_string_length(parent) == 0 &&
+        input_whole(in_text(header, "height"), &height))
+        report_first_height(halt, answer->endpoint, height, false);
 }
 
-void halt_follow_rollback(struct halt *halt)
+static void on_status_answered(void *owner, const struct rpc_answer *answer)
+{
+    struct halt *halt = owner;
+    struct rpc *rpc = halt->agent->rpc;
+    struct reply_status status;
+    struct fault ignored;
+    halt->follow.ticket = 0;
+    if (answer->outcome != RPC_OK || !reply_status(answer->result, &status, &ignored))
+        return;
+    bool has_old_id = strcmp(status.chain_id, halt->agent->self.chain_id) == 0;
+    if (has_old_id && status.latest_height == 0)
+        halt->follow.ticket =
+            rpc_call(rpc, "consensus_state", NULL, answer->endpoint, on_round_answered, halt);
+    else if (has_old_id)
+        halt->follow.ticket = rpc_call(rpc, "block", params_height(status.earliest_height),
+                                       answer->endpoint, on_block_answered, halt);
+    else if (strcmp(status.chain_id, halt->kept.chain_id) == 0)
+        report_first_height(halt, answer->endpoint, 1, true);
+}
+
+void halt_follow_validators(struct halt *halt)
 {
     struct halt_follow *follow = &halt->follow;
-    const struct ladder_memory *m = &halt->core.memory;
-    if (follow->ticket != 0 || zclock_mono() - follow->asked_ms < ASK_MS ||
-        !is_attempt_in_doubt(halt))
+    if (follow->ticket != 0 || zclock_mono() - follow->asked_ms < ASK_MS || !needs_guidance(halt))
         return;
     uint32_t others = rpc_endpoint_count(halt->agent->rpc) - 1;
     if (others == 0)
         return;
-    uint32_t question = follow->questions++;
     follow->asked_ms = zclock_mono();
-    follow->attempt = m->attempt + 1 + question / others % ATTEMPTS_AHEAD;
-    follow->endpoint = 1 + question % others;
-    json_t *height = json_sprintf("%" PRIu64, find_first_height(halt).n);
-    follow->ticket = rpc_call(halt->agent->rpc, "block", json_pack("{s:o}", "height", height),
-                              follow->endpoint, on_block_answered, halt);
+    follow->ticket = rpc_call(halt->agent->rpc, "status", NULL, 1 + follow->questions++ % others,
+                              on_status_answered, halt);
 }

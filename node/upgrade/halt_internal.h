@@ -64,11 +64,9 @@ struct halt_steps {
     char line[ERRAND_LINE_MAX]; /* the last one that it printed */
 };
 
-/* The search for the first block of a later attempt (halt_follow.c). */
+/* The search for the validators' attempt (halt_follow.c). */
 struct halt_follow {
     uint64_t ticket;
-    uint32_t attempt;   /* that was asked for last */
-    uint32_t endpoint;  /* that was asked last */
     uint32_t questions; /* so far; each goes to the next node */
     int64_t asked_ms;
 };
@@ -160,9 +158,9 @@ void halt_lend_node(struct halt *halt);
 
 /* --- halt_follow.c --- */
 
-/* Lets a node that is not a validator leave an attempt that the validators have abandoned. Call it
+/* Lets a node that is not a validator join the attempt that the validators are in. Call it
  * each second. */
-void halt_follow_rollback(struct halt *halt);
+void halt_follow_validators(struct halt *halt);
 
 /* --- halt_steps.c --- */
 

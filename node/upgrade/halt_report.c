@@ -9,6 +9,7 @@
 #include "node/upgrade/binary_groups.h"
 #include "node/upgrade/internal.h"
 #include "coord/upgrade_say.h"
+#include "node/upgrade/versions.h"
 
 #define LISTED_MAX 100
 
@@ -253,8 +254,7 @@ static struct shell_line find_remedy(const struct halt *halt, uint32_t line)
     case LINE_WAIT_OURS:
         return SHELL_LINE("stagger", "upgrade", "retry");
     case LINE_WAIT_PATCH:
-        return SHELL_LINE("stagger", "upgrade", "prepare", "--name", halt->kept.name, "--file",
-                          "FILE");
+        return versions_advise(halt->agent, halt->kept.name);
     default:
         return (struct shell_line){.count = 0};
     }

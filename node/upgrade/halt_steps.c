@@ -121,6 +121,21 @@ static bool add_binary_arguments(const struct halt *halt, const char *before, st
     return true;
 }
 
+/* Returns whether the attempt's data are made again, as a different binary is about to get them after
+ * `upgrade retry`. Votes that the network might still need exist only in these data, and keep them. */
+static bool needs_fresh_data(const struct halt *halt, const char *plan)
+{
+    const struct ladder_rung *attempt = &halt->work.wish.node.rung;
+    struct ladder_signed own;
+    int made_for;
+    if (halt->kept.placed == attempt->attempt + 1 || halt->core.memory.state == LADDER_PROVEN)
+        return false;
+    return (halt->core.memory.over &&
+            halt->core.memory.seen.n < attempt->first.n + halt->policy.trial) ||
+           (attempt_read_signing_state(halt->home, plan, &made_for, &own, NULL) &&
+            own.height.n < attempt->first.n);
+}
+
 /* Builds the command line of `stagger upgrade step`. */
 static bool build_step_arguments(const struct halt *halt, struct argv *words, struct fault *fault)
 {
@@ -146,6 +161,8 @@ static bool build_step_arguments(const struct halt *halt, struct argv *words, st
     argv_add(words, "--signed=%" PRIu64 "/%" PRIu32 "/%" PRIu32, own->height.n, own->round,
              own->step);
     argv_add(words, "--before=%s", before);
+    if (!is_building(halt) && needs_fresh_data(halt, plan))
+        argv_add(words, "--fresh");
     return add_binary_arguments(halt, before, words, fault);
 }
 

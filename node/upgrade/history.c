@@ -88,7 +88,7 @@ bool history_was_cancelled(const char *dir, const char *name, uint64_t height)
     return off;
 }
 
-bool history_is_version_obsolete(const char *dir, const char *version, char *since, size_t size)
+bool history_is_version_obsolete(const char *dir, const char *version, struct height_plan *since)
 {
     /* The latest entry with this version decides. A rolling upgrade does not count, because the
      * chain does not need it. */
@@ -102,8 +102,8 @@ bool history_is_version_obsolete(const char *dir, const char *version, char *sin
                (*version && has_text_value(entry, "replaces", version));
         known = past || has_text_value(entry, "name", version) ||
                 has_text_value(entry, "version", version) || has_text_value(entry, "runs", version);
-        if (past)
-            snprintf(since, size, "%s", json_string_value(json_object_get(entry, "name")));
+        since->height = (uint64_t)in_number(entry, "height");
+        snprintf(since->name, sizeof since->name, "%s", in_text(entry, "name"));
     }
     json_decref(list);
     return past;

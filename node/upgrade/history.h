@@ -19,6 +19,7 @@
 #include <stdint.h>
 
 #include "proto/base/fault.h"
+#include "node/home/upgrade_info.h"
 
 #define HISTORY_NAME "upgrades.json"
 #define HISTORY_MAX 500 /* entries; the oldest ones go */
@@ -35,7 +36,7 @@ bool history_was_cancelled(const char *dir, const char *name, uint64_t height);
 
 /* Returns whether an upgrade has replaced this version for good. `since` receives that upgrade's
  * name. */
-bool history_is_version_obsolete(const char *dir, const char *version, char *since, size_t size);
+bool history_is_version_obsolete(const char *dir, const char *version, struct height_plan *since);
 
 /* Merges `entry` into the upgrade with the same name and time (or height, if it has no time), or
  * appends it, and saves the file. A damaged file is renamed and begun again. Takes ownership of

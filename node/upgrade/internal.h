@@ -18,6 +18,7 @@
  *     verdict.c      records the outcome of each upgrade in the history (history.h)
  *     next_binary.c  prepares the binary that the upgrade needs
  *     services.c     follows the other services that the plan lists
+ *     era.c          watches which version follows the chain in which era
  *     plan.c         classifies plans */
 #ifndef STAGGER_NODE_UPGRADE_INTERNAL_H
 #define STAGGER_NODE_UPGRADE_INTERNAL_H
@@ -59,6 +60,25 @@ const struct query_plan *plan_find_scheduled(const struct agent *agent, enum upg
 /* Returns the `info` of the upgrade at a height with this name, from the chain or else from
  * upgrade-info.json; "" if neither has one. It is valid until the next call. */
 const char *plan_read_info(const struct agent *agent, const char *name);
+
+/* Returns the scheduled plan, or else the chain's current one. */
+const struct query_plan *plan_find_latest(const struct agent *agent);
+
+/* Returns whether the chain's answer without a plan shows that this one is cancelled. Once it is due,
+ * the others might have carried it out, and a node that is behind might not have heard of it. */
+bool plan_is_cancellation_known(const struct agent *agent, struct instant due);
+
+/* --- era.c --- */
+
+/* Begins the era of a switch that the chain has passed, and notes the version that follows the chain. */
+void era_follow_node(struct agent *agent);
+/* Returns whether the node shows blocks from after the latest upgrade. */
+bool era_has_node_entered(const struct agent *agent);
+/* Returns whether the installed version has followed the chain since then. */
+bool era_has_running_version(const struct agent *agent);
+/* Returns whether this version, as runtime_version() would name it, is from an era that has ended. It
+ * is not if the node's data are from before the latest upgrade, or the node is set to skip that. */
+bool era_rules_out_version(const struct agent *agent, const char *version);
 
 /* --- next_binary.c --- */
 
@@ -121,6 +141,11 @@ void node_height_request(struct agent *agent);
 /* Returns the best known height of the chain, or 0. Before it exited, the node might have reported a
  * later block than the feed has read. */
 uint64_t node_height_estimate_head(const struct agent *agent);
+/* Returns how far the old version has come once a halt is due, or HEIGHT_NONE. One that has exited
+ * since then might have reached the halt unseen. */
+struct height node_height_find_reached(const struct agent *agent);
+/* Returns how many blocks the node can lack of a chain that has halted at `due`, at twice its pace. */
+uint64_t node_height_bound_missed_blocks(const struct agent *agent, struct instant due);
 /* Sets the timer for the next poll of the node. */
 void node_height_schedule_poll(struct agent *agent);
 /* Discards the node's last answer about its heights, and any open request. */
@@ -141,7 +166,7 @@ struct pending_verdict {
     int64_t time_s, height; /* one of the two */
     bool late;              /* its time has come, and our node does not run it */
     uint64_t failed;        /* the latest upgrade's proposal, if the network came back from it */
-    bool unnamed;           /* the version before it is not known yet */
+    char from[RUNTIME_TARGET_MAX]; /* the version before it, as this agent has last recorded it */
 };
 
 /* Loads the history's last entry into upgrade->open if it has no verdict yet. If its verdict is
@@ -149,9 +174,6 @@ struct pending_verdict {
 void verdict_restore_pending(struct agent *agent);
 /* Updates the history when the chain schedules a plan or drops one. */
 void verdict_follow_plans(struct agent *agent);
-/* Fills in "from", the version before the upgrade, in the history's unfinished entry, if the node
- * had not reported its version when the plan was recorded. */
-void verdict_record_previous_version(struct agent *agent);
 /* Saves an upgrade at an agreed height in the history. `verdict` is NULL while the node runs the
  * version before it, which is then noted. */
 void verdict_record_agreed(struct agent *agent, const struct height_plan *plan, const char *verdict,
@@ -165,10 +187,10 @@ void verdict_record_attempt(struct halt *halt, const struct ladder_memory *befor
 
 /* What the upgrade's binary has shown since it was last started. */
 struct upgrade_trial_run {
-    struct trial trial;
+    struct verdict_evidence evidence;
     struct node_progress works;
-    uint64_t shown;  /* its latest block */
-    int64_t well_ms; /* since when it answers; 0: it does not */
+    struct height counted; /* the latest block in the evidence */
+    int64_t well_ms;       /* since when it answers; 0: it does not */
 };
 
 /* The binary that was installed at an upgrade's height, while it is on trial. */
@@ -221,6 +243,8 @@ MUST_CHECK bool supervised_begin_step(struct agent *agent, struct node_step *ste
                                       struct fault *fault);
 /* Records that a step has succeeded. */
 void supervised_end_step(struct agent *agent, enum coord_step_kind kind);
+/* Returns whether the node has halted again for an upgrade that is done, as on restored data. */
+bool supervised_is_upgrade_repeated(struct agent *agent, bool says_needed);
 /* Records that nothing is left to do for this plan. */
 void supervised_finish_upgrade(struct agent *agent, const struct height_plan *plan);
 /* Returns whether `stagger reboot --to` now names the version for the upgrade at a height: that is
@@ -237,6 +261,7 @@ struct upgrade_at_height {
     bool is_supervised; /* it does, and others keep the node running; the next two are for that */
     struct switch_record record;
     struct supervised_node supervised;
+    bool is_repeated; /* supervised_is_upgrade_repeated() */
     struct height_machine machine;
     struct height_plan plan; /* that comes or is due */
     struct height_facts facts;
@@ -373,7 +398,8 @@ json_t *upgrade_services_json(const struct agent *agent, const struct query_plan
 json_t *report_refuse_turn(const struct agent *agent);
 
 struct upgrade {
-    bool timed; /* the chain's plans name a time */
+    bool timed;          /* the chain's plans name a time */
+    int64_t era_seen_ms; /* when the node took the block for which its version was last noted */
     struct next_binary program;
     struct space_check room; /* for the backup before it is installed */
     struct pending_verdict open;

@@ -16,6 +16,7 @@
 #define ASLEEP_MS 3600000
 #define FALLS_MIN 2 /* one may be a kill, after which it has blocks to execute still */
 #define SIGNED_MAX 65536
+#define HALT_BLOCKS 3 /* that can have the plan's time or a later one */
 
 /* --- detecting the halt and new blocks --- */
 
@@ -249,7 +250,6 @@ static void on_abci_info_answered(void *owner, const struct rpc_answer *answer)
         info.last_height > 0) {
         node->applied = (uint64_t)info.last_height;
         snprintf(node->version, sizeof node->version, "%s", info.version);
-        verdict_record_previous_version(agent);
         node->falls = 0;
         request_node_status(agent);
     }
@@ -318,6 +318,22 @@ uint64_t node_height_estimate_head(const struct agent *agent)
     uint64_t head = read.n + estimate_unseen_blocks(agent, read),
              stored = agent->upgrade->node.stored;
     return head > 0 && head < stored ? stored : head;
+}
+
+struct height node_height_find_reached(const struct agent *agent)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    if (!halt_is_planned(halt) || upgrade_now(agent).ms < halt->core.memory.plan.time.ms ||
+        agent->upgrade->node.falls > 0)
+        return HEIGHT_NONE;
+    uint64_t shown = agent->guard.progress.height, signed_to = place_signed_height(halt->home);
+    return height_at(shown > signed_to ? shown : signed_to);
+}
+
+uint64_t node_height_bound_missed_blocks(const struct agent *agent, struct instant due)
+{
+    int64_t missed_ms = due.ms - agent->upgrade->node.stored_ms;
+    return HALT_BLOCKS + (uint64_t)(missed_ms > 0 ? 2 * missed_ms / agent_pace_ms(agent) : 0);
 }
 
 /* --- opening and closing --- */

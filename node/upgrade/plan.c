@@ -60,6 +60,18 @@ const struct query_plan *plan_find_scheduled(const struct agent *agent, enum upg
     return facts->plan_at.known && plan_get_method(&facts->next) == way ? &facts->next : NULL;
 }
 
+const struct query_plan *plan_find_latest(const struct agent *agent)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    return facts->next.present ? &facts->next : &facts->current;
+}
+
+bool plan_is_cancellation_known(const struct agent *agent, struct instant due)
+{
+    return upgrade_now(agent).ms < due.ms ||
+           (agent_facts(agent)->plan_at.endpoint == 0 && agent->upgrade->node.stored_ms >= due.ms);
+}
+
 const char *plan_read_info(const struct agent *agent, const char *name)
 {
     static char info[QUERY_INFO_MAX];

@@ -47,20 +47,13 @@ void rolling_restore_state(struct agent *agent)
 
 /* --- the plan --- */
 
-/* Returns the scheduled plan, or else the chain's current one. */
-static const struct query_plan *get_latest_plan(const struct agent *agent)
-{
-    const struct chain_facts *facts = agent_facts(agent);
-    return facts->next.present ? &facts->next : &facts->current;
-}
-
 /* Returns whether the others have continued on the same data after a halt, while this node has the
  * old binary; it then needs only the new one, and no agreement. Also polls the node, sets
  * rolling->fallen if it keeps exiting, and carries over the operator's confirmation. */
 static bool has_missed_halt(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
-    const struct query_plan *plan = get_latest_plan(agent);
+    const struct query_plan *plan = plan_find_latest(agent);
     rolling->fallen = false;
     if (!plan_is_past(agent, plan) || !agent->runtime || agent_is_upgrading(agent) ||
         strcmp(runtime_version(agent->runtime), plan->name) == 0)
@@ -72,30 +65,17 @@ static bool has_missed_halt(struct agent *agent)
         agent->upgrade->node.stored + 1 < view_head(agent_view(agent)).n)
         return true;
     rolling->fallen = runtime_health(agent->runtime) == RUNTIME_STARTING &&
-                      node_height_keeps_exiting(agent) &&
-                      (!*agent->node.era_version ||
-                       strcmp(agent->node.era_version, runtime_version(agent->runtime)) != 0);
+                      node_height_keeps_exiting(agent) && !era_has_running_version(agent);
     return rolling->fallen;
 }
 
-/* Begins the era of a switch that the chain has passed, and notes the version with which this node
- * has passed it too. That version has not missed the halt, whatever makes it exit later. */
-static void follow_era(struct agent *agent)
+/* Forgets a halt that the node seemed to have missed, once it has passed it. */
+static void forget_passed_halt(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
-    const struct query_plan *plan = get_latest_plan(agent);
-    const struct feed_own *own = agent_get_own_node(agent);
-    if (!plan_is_past(agent, plan) || !agent->runtime || agent_is_upgrading(agent))
-        return;
-    requests_enter_era(&agent->owner.requests, (uint64_t)plan->upgrade_time_s);
-    const struct view_pulse *pulse =
-        own->answers && own->latest.n > 2
-            ? view_pulse(agent_view(agent), height_before(own->latest, 2))
-            : NULL;
-    if (!pulse || pulse->time.ms < chain_upgrade_time(plan).ms || agent->node.step != STEP_NONE)
-        return;
-    agent_record_era_version(agent, runtime_version(agent->runtime));
-    if (rolling->stage != ROLLING_ASKED && strcmp(rolling->name, plan->name) == 0) {
+    const struct query_plan *plan = plan_find_latest(agent);
+    if (plan_is_past(agent, plan) && era_has_node_entered(agent) &&
+        rolling->stage != ROLLING_ASKED && strcmp(rolling->name, plan->name) == 0) {
         rolling->name[0] = '\0';
         save_rolling_state(agent);
     }
@@ -103,9 +83,9 @@ static void follow_era(struct agent *agent)
 
 void rolling_detect_missed_halt(struct agent *agent)
 {
-    follow_era(agent);
+    forget_passed_halt(agent);
     snprintf(agent->node.missed, sizeof agent->node.missed, "%s",
-             has_missed_halt(agent) ? get_latest_plan(agent)->name : "");
+             has_missed_halt(agent) ? plan_find_latest(agent)->name : "");
     upgrade_update_halted(agent);
 }
 
@@ -125,7 +105,7 @@ static void follow_rolling_plan(struct agent *agent)
             &facts
                  ->current; /* it came while this validator was down, and keeps it out of the set */
     if (!plan && *agent->node.missed)
-        plan = get_latest_plan(agent);
+        plan = plan_find_latest(agent);
     bool same =
         plan && strcmp(rolling->name, plan->name) == 0 && rolling->time_s == plan->upgrade_time_s;
     if (plan)
@@ -199,7 +179,7 @@ static bool was_turn_cancelled(const struct agent *agent)
     if (*version && !runtime_traits(agent->runtime)->takes_image)
         return !agent->core.memory.failed && strcmp(version, agent->upgrade->rolling.name) != 0;
     const struct request *request = next_binary_find_request(agent);
-    return request && (request->stage == REQUEST_CANCELLED || request->stage == REQUEST_REPLACED);
+    return request && request_can_be_repeated(request);
 }
 
 bool rolling_is_pending(const struct agent *agent)

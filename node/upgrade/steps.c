@@ -2,6 +2,7 @@
 #include "node/upgrade/steps.h"
 
 #include "node/upgrade/internal.h"
+#include "node/upgrade/agreed_internal.h"
 
 static bool is_for_attempt(const struct agent *agent)
 {
@@ -10,6 +11,7 @@ static bool is_for_attempt(const struct agent *agent)
 
 void upgrade_add_sight(const struct agent *agent, struct owner_sight *sight)
 {
+    sight->is_stuck = agreed_needs_restart(agent);
     if (agent->upgrade->halt.on)
         halt_steps_add_sight(&agent->upgrade->halt, sight);
 }

@@ -86,7 +86,9 @@ static void note_outcome(struct agent *agent, const struct switch_record *record
 
 void supervised_finish_upgrade(struct agent *agent, const struct height_plan *plan)
 {
-    note_outcome(agent, &(struct switch_record){.plan = *plan, .stage = SWITCH_DONE});
+    int64_t past_ns = switch_record_read_request_ns(agent->upgrade->program.tree.home);
+    note_outcome(agent,
+                 &(struct switch_record){.plan = *plan, .stage = SWITCH_DONE, .past_ns = past_ns});
 }
 
 /* Returns whether the node has executed the block at which an unfinished switch was to take place:
@@ -110,6 +112,7 @@ static void abandon_switch(struct agent *agent)
     bool is_on_trial =
         record.stage == SWITCH_INSTALLING && !agent->upgrade->at_height.facts.skipped;
     record.stage = is_on_trial ? SWITCH_INSTALLED : SWITCH_DONE;
+    record.past_ns = switch_record_read_request_ns(agent->upgrade->program.tree.home);
     record.owes_start = false;
     note_outcome(agent, &record);
     upgrade_trial_resume(agent);
@@ -127,15 +130,20 @@ static bool might_be_past(const struct agent *agent)
     return !is_expected && !facts->says_so && facts->signed_to + 1 < height;
 }
 
-/* Saves the record of a finished upgrade again if upgrade-info.json is newer although the node is past
- * that height, as after a restore by hand. The file would pass for a new request otherwise. */
-static void outdate_restored_request(struct agent *agent)
+bool supervised_is_upgrade_repeated(struct agent *agent, bool says_needed)
 {
-    const struct switch_record record = agent->upgrade->at_height.record;
+    struct switch_record record = agent->upgrade->at_height.record;
     const struct feed_own *own = agent_get_own_node(agent);
-    if (record.stage == SWITCH_DONE && own->answers && own->latest.n > record.plan.height &&
-        switch_record_precedes_request(agent_dir(agent), agent->upgrade->program.tree.home))
-        (void)!save_record(agent, &record, NULL);
+    if (record.stage != SWITCH_DONE)
+        return false;
+    const struct era_sight sight = {
+        .is_past = own->answers && own->latest.n > record.plan.height,
+        .says_needed = says_needed,
+        .written_ns = switch_record_read_request_ns(agent->upgrade->program.tree.home)};
+    bool is_repeated = era_is_upgrade_repeated(&record.past_ns, &sight);
+    if (record.past_ns != agent->upgrade->at_height.record.past_ns)
+        note_outcome(agent, &record);
+    return is_repeated;
 }
 
 void supervised_add_facts(struct agent *agent)
@@ -146,7 +154,6 @@ void supervised_add_facts(struct agent *agent)
     if (switch_record_is_unfinished(record) && !at_height_is_switching(agent) &&
         has_node_passed(agent))
         abandon_switch(agent);
-    outdate_restored_request(agent);
     bool has_given_up = at_height->trial.plan.height > 0 && facts->node == HEIGHT_NODE_ENDS &&
                         runtime_health(agent->runtime) == RUNTIME_DOWN &&
                         runtime_has_exited(agent->runtime);
@@ -242,8 +249,8 @@ bool supervised_request_target(struct agent *agent, const char *target, struct f
     if (!save_record(agent, &record, fault))
         return false;
     at_height->machine.again.ms = at_height->machine.pause_ms = 0;
-    if (at_height_is_switching(agent) && agent->node.step == STEP_START)
-        runtime_hurry(agent->runtime);
+    if (at_height_is_switching(agent))
+        agent->callbacks.ask(agent, CAUSE_HEIGHT, WANT_SWITCH);
     wake_set(at_height->soon, 0);
     return true;
 }

@@ -10,8 +10,7 @@
 #include "node/base/disk.h"
 #include "node/base/json_value.h"
 #include "node/base/rights.h"
-
-#define NAME "height.json"
+#include "node/state/record_file.h"
 
 static const char *const stages[] = {[SWITCH_NONE] = "none",
                                      [SWITCH_STOPPING] = "stopping",
@@ -19,14 +18,26 @@ static const char *const stages[] = {[SWITCH_NONE] = "none",
                                      [SWITCH_INSTALLED] = "installed",
                                      [SWITCH_DONE] = "done"};
 
+/* Returns when the file was last written, in ns, or 0 if there is none. */
+static int64_t read_written_ns(const char *folder, const char *name)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/%s", folder, name);
+    RIGHTS_FOR(path);
+    return disk_read_mtime_ns(path);
+}
+
 struct switch_record switch_record_load(const char *dir)
 {
-    json_t *kept = json_load(dir, NAME);
+    json_t *kept = record_load_part(dir, RECORD_HEIGHT);
     struct switch_record record = {.plan.height = (uint64_t)in_number(kept, "height"),
                                    .owes_start = in_bool(kept, "owes_start"),
                                    .replaces = in_bool(kept, "replaces"),
                                    .is_requested = in_bool(kept, "is_requested"),
-                                   .fingerprint = strtoull(in_text(kept, "fingerprint"), NULL, 16)};
+                                   .fingerprint = in_fingerprint(kept, "fingerprint"),
+                                   .past_ns = in_number(kept, "past_ns")};
+    if (record.past_ns == 0) /* an earlier release has used the time of its own file */
+        record.past_ns = read_written_ns(dir, "height.json");
     snprintf(record.plan.name, sizeof record.plan.name, "%s", in_text(kept, "name"));
     snprintf(record.target, sizeof record.target, "%s", in_text(kept, "target"));
     for (enum switch_stage stage = SWITCH_NONE; stage <= SWITCH_DONE; stage++)
@@ -38,31 +49,19 @@ struct switch_record switch_record_load(const char *dir)
 
 bool switch_record_save(const char *dir, const struct switch_record *record, struct fault *fault)
 {
-    char fingerprint[17];
-    snprintf(fingerprint, sizeof fingerprint, "%" PRIx64, record->fingerprint);
-    return json_save(dir, NAME,
-                     json_pack("{s:i, s:o, s:I, s:s, s:b, s:b, s:b, s:o, s:s}", "version", 1,
-                               "name", json_text(record->plan.name), "height",
-                               (json_int_t)record->plan.height, "stage", stages[record->stage],
-                               "owes_start", record->owes_start, "replaces", record->replaces,
-                               "is_requested", record->is_requested, "target",
-                               json_text(record->target), "fingerprint", fingerprint),
-                     fault) ||
+    json_t *kept = json_pack(
+        "{s:o, s:I, s:s, s:b, s:b, s:b, s:o, s:o, s:I}", "name", json_text(record->plan.name),
+        "height", (json_int_t)record->plan.height, "stage", stages[record->stage], "owes_start",
+        record->owes_start, "replaces", record->replaces, "is_requested", record->is_requested,
+        "target", json_text(record->target), "fingerprint", json_fingerprint(record->fingerprint),
+        "past_ns", (json_int_t)record->past_ns);
+    return record_save_part(dir, RECORD_HEIGHT, kept, fault) ||
            fault_within(fault, "the upgrade's progress cannot be noted");
 }
 
-/* Returns when the file was last written, in ns, or 0 if there is none. */
-static int64_t read_written_ns(const char *folder, const char *name)
+int64_t switch_record_read_request_ns(const char *home)
 {
-    char path[PATH_MAX];
-    snprintf(path, sizeof path, "%s/%s", folder, name);
-    RIGHTS_FOR(path);
-    return disk_read_mtime_ns(path);
-}
-
-bool switch_record_precedes_request(const char *dir, const char *home)
-{
-    return read_written_ns(dir, NAME) < read_written_ns(home, "data/" UPGRADE_INFO_FILE);
+    return read_written_ns(home, "data/" UPGRADE_INFO_FILE);
 }
 
 bool switch_record_is_about(const struct switch_record *record, const struct height_plan *plan)

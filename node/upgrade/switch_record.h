@@ -1,4 +1,4 @@
-/* Records how far the switch at a height has come, in `height.json` in the agent's folder. The
+/* Records how far the switch at a height has come, as a part of owner.json. The
  * driver `process` needs no record: its link `current` says what is installed, and it starts any
  * node that is down. The other drivers start nothing outside of a step, and some cannot see what
  * is installed.
@@ -8,7 +8,7 @@
  *                              ^                                               |
  *                              +------ the operator brings another version ----+
  *
- *     {"version":1,"name":"v2","height":500,"stage":"installing","owes_start":true,
+ *     {"name":"v2","height":500,"stage":"installing","owes_start":true,
  *      "replaces":false,"is_requested":false,"target":"","fingerprint":"0"}
  *
  *   R1 a node that the agent has stopped is started again, by this agent or the next.
@@ -36,6 +36,7 @@ struct switch_record {
     bool is_requested; /* the operator has asked for `target`, and it is not installed yet */
     char target[RUNTIME_TARGET_MAX]; /* of `stagger reboot --to`; "": the plan's version */
     uint64_t fingerprint;            /* of the plan's version at the latest installation */
+    int64_t past_ns;                 /* for era_is_upgrade_repeated(), once it is done */
 };
 
 /* Returns the record in the agent's folder; its stage is SWITCH_NONE if there is none. */
@@ -43,8 +44,8 @@ struct switch_record switch_record_load(const char *dir);
 MUST_CHECK bool switch_record_save(const char *dir, const struct switch_record *record,
                                    struct fault *fault);
 
-/* Returns whether the node in `home` has written upgrade-info.json since the record was saved. */
-bool switch_record_precedes_request(const char *dir, const char *home);
+/* Returns when the upgrade-info.json in `home` was written, or 0 if there is none. */
+int64_t switch_record_read_request_ns(const char *home);
 
 bool switch_record_is_about(const struct switch_record *record, const struct height_plan *plan);
 

@@ -10,16 +10,36 @@
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
+#include "node/home/halt_settings.h"
+#include "node/chain/proposals.h"
+#include "node/driver/binary_command.h"
 
-/* Returns whether `plan` is an upgrade at a height, and `target` is its name in any case, or the
- * image that the agent installs for it. */
-static bool is_height_plan_named(const struct agent *agent, const struct query_plan *plan,
-                                 const char *target)
+#define OVERRULE "pass --force if the network has skipped that upgrade"
+
+/* Returns whether `target` is the plan's name in any case, or the image that is installed for it. */
+static bool is_version_of_plan(const struct agent *agent, const char *name, const char *target)
 {
-    bool is_image = runtime_driver(agent->settings)->takes_image;
-    return plan->present && plan->height > 0 &&
-           (strcasecmp(plan->name, target) == 0 ||
-            (is_image && strcmp(versions_get_target(agent, plan->name), target) == 0));
+    char image[RUNTIME_TARGET_MAX];
+    if (strcasecmp(name, target) == 0 || strcmp(versions_get_target(agent, name), target) == 0)
+        return true;
+    binary_command_name_upgrade_image(agent->settings, name, image, sizeof image);
+    return runtime_driver(agent->settings)->takes_image && strcmp(image, target) == 0;
+}
+
+/* Returns the name of the upgrade with a halt that is being voted on for `target`, or NULL. */
+static const char *find_vote(const struct agent *agent, const char *target)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    for (uint32_t i = 0; i < facts->ballot_count; i++) {
+        const struct query_plan *plan = &facts->ballots[i].plan;
+        if (!facts->ballots[i].scheduled && plan_get_method(plan) != METHOD_ROLLING &&
+            is_version_of_plan(agent, plan->name, target))
+            return plan->name;
+    }
+    for (uint32_t i = 0; facts->proposals && i < facts->proposals->count; i++)
+        if (is_version_of_plan(agent, facts->proposals->list[i].name, target))
+            return facts->proposals->list[i].name;
+    return NULL;
 }
 
 /* Returns whether a failed upgrade must be finished first, and writes the command that offers
@@ -47,8 +67,8 @@ static bool is_blocked_by_failed_upgrade(const struct agent *agent, const char *
 static bool is_reserved_for_halt(const struct agent *agent, const char *target)
 {
     const struct query_plan *plan = plan_find_scheduled(agent, METHOD_HALT);
-    return plan && strcasecmp(plan->name, target) == 0 &&
-           strcasecmp(agent->node.missed, target) != 0 &&
+    return plan && is_version_of_plan(agent, plan->name, target) &&
+           strcasecmp(agent->node.missed, plan->name) != 0 &&
            !(upgrade_mode(agent) == UPGRADE_OFF &&
              agent_chain_time(agent).ms >= chain_upgrade_time(plan).ms);
 }
@@ -59,9 +79,7 @@ static bool is_reserved_for_agreed_height(const struct agent *agent, const char 
                                           size_t size)
 {
     const struct agreed_record *record = agreed_summarize(agent).record;
-    if (record->stage != AGREED_PLANNED ||
-        (strcasecmp(record->plan.name, target) != 0 &&
-         strcmp(versions_get_target(agent, record->plan.name), target) != 0))
+    if (record->stage != AGREED_PLANNED || !is_version_of_plan(agent, record->plan.name, target))
         return false;
     snprintf(
         text, size,
@@ -71,7 +89,8 @@ static bool is_reserved_for_agreed_height(const struct agent *agent, const char 
     return true;
 }
 
-bool target_is_early(const struct agent *agent, const char *target, char *text, size_t size)
+bool target_is_early(const struct agent *agent, const char *target, bool is_forced, char *text,
+                     size_t size)
 {
     const struct chain_facts *facts = agent_facts(agent);
     if (target_is_awaited(agent))
@@ -86,17 +105,16 @@ bool target_is_early(const struct agent *agent, const char *target, char *text, 
                  facts->next.name);
         return true;
     }
-    for (uint32_t i = 0; i < facts->ballot_count; i++) {
-        const struct query_plan *plan = &facts->ballots[i].plan;
-        if (facts->ballots[i].scheduled || !is_height_plan_named(agent, plan, target))
-            continue;
+    const char *voted = is_forced ? NULL : find_vote(agent, target);
+    if (voted) {
         snprintf(text, size,
-                 "upgrade %.60s is being voted on, for height %" PRId64 ": once it is scheduled, "
-                 "its version stops until then; wait for the end of the vote",
-                 plan->name, plan->height);
+                 "upgrade %.60s is being voted on, and its version must not run before the chain "
+                 "halts for it: wait for the end of the vote, or pass --force if it can",
+                 voted);
         return true;
     }
-    if (!facts->plan_at.known || !is_height_plan_named(agent, &facts->next, target) ||
+    if (!plan_find_scheduled(agent, METHOD_AT_HEIGHT) ||
+        !is_version_of_plan(agent, facts->next.name, target) ||
         agent->follow.halted) /* what is missing for it is said by the upgrade */
         return false;
     snprintf(text, size,
@@ -114,15 +132,28 @@ bool target_is_obsolete(const struct agent *agent, const char *target, char *tex
     bool same = !agent->runtime || strcmp(target, runtime_installed(agent->runtime)) == 0;
     bool in_tree = !same && !runtime_traits(agent->runtime)->takes_image &&
                    cosmovisor_find(&tree, agent->settings, NULL);
-    if (same || !(history_is_version_obsolete(dir, target, since.name, sizeof since.name) ||
-                  (in_tree && upgrade_info_is_version_outdated(&tree, target, &since))))
+    if (same ||
+        !(history_is_version_obsolete(dir, target, &since) ||
+          (in_tree && upgrade_info_is_version_outdated(&tree, target, &since))) ||
+        halt_settings_skip_height(agent->settings, since.height))
         return false;
     snprintf(
         text, size,
         "%.60s is from before upgrade %.60s, and the chain cannot run with it any more: "
-        "`stagger reboot` restarts the present version, and `stagger reboot --to` installs a newer one",
+        "`stagger reboot` restarts the present version, and `stagger reboot --to` installs a newer one; " OVERRULE,
         target, since.name);
     return true;
+}
+
+bool target_check_fits(const struct agent *agent, const char *target, struct fault *fault)
+{
+    if (!runtime_is_installed(agent->runtime, target) &&
+        era_rules_out_version(agent, runtime_checked_version(agent->runtime, target)))
+        return fault_set(fault,
+                         "%.80s has run here before the chain's latest upgrade, and cannot follow "
+                         "it any more: install a newer version; " OVERRULE,
+                         target);
+    return !target_is_awaited(agent) || versions_check_image_matters(agent, fault);
 }
 
 bool target_is_awaited(const struct agent *agent)

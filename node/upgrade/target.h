@@ -6,14 +6,19 @@
 #include "node/state/state.h"
 
 /* Returns whether it is too early to install `target` in a turn, because an upgrade of the chain
- * comes first. Writes the reason to `text`. */
-MUST_CHECK bool target_is_early(const struct agent *agent, const char *target, char *text,
-                                size_t size);
+ * comes first. One that is still in its vote can be overruled. Writes the reason to `text`. */
+MUST_CHECK bool target_is_early(const struct agent *agent, const char *target, bool is_forced,
+                                char *text, size_t size);
 
 /* Returns whether an upgrade of the chain has replaced `target` for good. Writes the reason, and
  * what to run instead, to `text`. */
 MUST_CHECK bool target_is_obsolete(const struct agent *agent, const char *target, char *text,
                                    size_t size);
+
+/* Checks that the target that the driver has just accepted is of the node's era, and can take it
+ * past an agreed height if it has halted there. */
+MUST_CHECK bool target_check_fits(const struct agent *agent, const char *target,
+                                  struct fault *fault);
 
 /* Returns whether an upgrade at a height waits for a version that `stagger reboot --to` can name.
  * That needs no turn. */

@@ -5,6 +5,9 @@
 #include "node/home/upgrade_info.h"
 #include "node/home/places.h"
 #include "node/upgrade/internal.h"
+#include "node/guard/guard.h"
+#include "node/home/halt_settings.h"
+#include "node/upgrade/agreed.h"
 
 #define PROOF_BLOCKS                                                                               \
     2 /* what the program has made of the upgrade's own block is signed in the one after it */
@@ -29,7 +32,7 @@ void upgrade_trial_reset(struct agent *agent)
                                      ? at_height->record.fingerprint
                                      : versions_fingerprint(agent, trial->plan.name);
     trial->hangs = false;
-    trial->run = (struct upgrade_trial_run){.shown = 0};
+    trial->run = (struct upgrade_trial_run){.well_ms = 0};
 }
 
 /* Returns the upgrade that is installed and has not succeeded yet; its height is 0 if there is
@@ -70,28 +73,30 @@ static bool has_upgrade_succeeded(const struct agent *agent)
                                : own->latest.n + IN_SYNC_BLOCKS >= view_head(view).n;
 }
 
-/* Returns whether the new binary has made no progress for too long. Work of its processes counts as
- * progress until the node has taken a block after the upgrade, and only its height after that. */
+/* Returns whether the new binary hangs or signs nothing, by the judge of every version. It has no
+ * budget, as nothing can return, and can migrate until it has taken a block after the upgrade. */
 static bool is_new_binary_stalled(struct agent *agent, bool in_sync)
 {
     struct upgrade_trial_run *run = &agent->upgrade->at_height.trial.run;
+    struct verdict_account account = {.budget = VERDICT_NO_BUDGET};
     const struct feed_own *own = agent_get_own_node(agent);
     bool has_migrated = own->answers && own->latest.n > agent->upgrade->at_height.trial.plan.height;
-    bool rises = own->latest.n > run->shown;
-    run->shown = own->latest.n;
-
-    bool works = !has_migrated && node_progress_is_active(&run->works, runtime_pid(agent->runtime),
-                                                          place_home(agent->settings));
-    const struct trial_facts known = {
+    const struct verdict_sight sight = {
         .now = {zclock_mono()},
-        .in_step = in_sync,
-        .expected =
-            agent_is_ready(agent) && agent_in_set(agent) && agent_silent_ms(agent, HALTED_MS) == 0,
-        .progresses = rises || works,
         .limit_ms = settings_ms(agent->settings, SETTING_LIMITS_TRIAL),
-        .patience_ms = INT64_MAX,
-    };
-    return trial_is_stalled(&run->trial, &known);
+        .chain =
+            agent_silent_ms(agent, HALTED_MS) == 0 ? VERDICT_CHAIN_MOVES : VERDICT_CHAIN_HALTED,
+        .answers = has_migrated,
+        .is_in_sync = in_sync,
+        .height = own->latest.n,
+        .works = !has_migrated && node_progress_is_active(&run->works, runtime_pid(agent->runtime),
+                                                          place_home(agent->settings)),
+        .is_in_set = agent_is_ready(agent) && agent_in_set(agent)};
+    if (sight.is_in_set &&
+        own->latest.n > run->counted.n) /* a signature would have ended the trial */
+        verdict_count_block(&account, &run->evidence, false);
+    run->counted = own->latest;
+    return verdict_has_failed(verdict_judge(&account, &run->evidence, &sight));
 }
 
 /* Returns whether the node's process exists. The operator's commands need not be able to tell. */
@@ -142,19 +147,46 @@ static const char *describe_success(const struct agent *agent)
     return "this validator signs with the new version";
 }
 
+static void end_trial(struct agent *agent)
+{
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    at_height->failure.text[0] = '\0';
+    if (switch_record_is_about(&at_height->record, &at_height->trial.plan))
+        supervised_finish_upgrade(agent, &at_height->trial.plan);
+    at_height->trial.plan.height = 0;
+}
+
+/* Returns a sentence if the previous binary has run past an agreed height, or NULL. At a voted one it
+ * cannot, unless it has the upgrade too. */
+static const char *find_ignored_install(const struct agent *agent)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    if (!agent->runtime || !agreed_is_plan(agreed_summarize(agent).record, &at_height->trial.plan))
+        return NULL;
+    return guard_find_ignored_install(
+        agent, *at_height->record.target ? at_height->record.target : at_height->trial.plan.name);
+}
+
 void upgrade_trial_check(struct agent *agent)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     struct upgrade_trial *trial = &at_height->trial;
     if (trial->plan.height == 0)
         return;
-    if (has_upgrade_succeeded(agent)) {
+    if (halt_settings_skip_height(agent->settings, trial->plan.height)) {
+        agent_say(
+            agent, LEVEL_UNUSUAL,
+            "upgrade %.60s is installed, and the node is set to skip it: `stagger reboot --to` "
+            "can install the previous version",
+            trial->plan.name);
+        end_trial(agent);
+        return;
+    }
+    const char *ignored = find_ignored_install(agent);
+    if (!ignored && has_upgrade_succeeded(agent)) {
         agent_say(agent, LEVEL_INFO, "upgrade %.60s has succeeded: %s", trial->plan.name,
                   describe_success(agent));
-        at_height->failure.text[0] = '\0';
-        if (switch_record_is_about(&at_height->record, &trial->plan))
-            supervised_finish_upgrade(agent, &trial->plan);
-        trial->plan.height = 0;
+        end_trial(agent);
         return;
     }
     uint64_t now = versions_fingerprint(agent, trial->plan.name);
@@ -166,7 +198,7 @@ void upgrade_trial_check(struct agent *agent)
         trial->run.well_ms = 0;
     else if (trial->run.well_ms <= 0)
         trial->run.well_ms = zclock_mono();
-    const char *failure = diagnose_failure(agent);
+    const char *failure = ignored ? ignored : diagnose_failure(agent);
     if (!failure)
         at_height->failure.text[0] = '\0';
     else if (*failure)

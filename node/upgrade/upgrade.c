@@ -41,6 +41,7 @@ void upgrade_poll(struct agent *agent)
     if (agent->turn.started && !agent->follow.halted && upgrade->at_height.trial.plan.height == 0)
         verdict_follow_plans(agent);
     reopen_restart_if_due(&agent->upgrade->halt);
+    era_follow_node(agent);
     if (upgrade->timed)
         rolling_detect_missed_halt(agent);
     if (!upgrade->timed || upgrade_mode(agent) == UPGRADE_OFF)

@@ -4,11 +4,13 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <strings.h>
 
 #include "node/base/field.h"
 #include "node/base/json_value.h"
 #include "node/upgrade/internal.h"
 #include "proto/base/utc.h"
+#include "node/home/halt_settings.h"
 
 #define BEHIND 10 /* blocks that the chain's answer may be ahead of our feed */
 
@@ -78,7 +80,7 @@ static void record_new_plan(struct agent *agent, const struct query_plan *plan)
     open->time_s = plan->upgrade_time_s;
     open->height = plan->height;
     open->late = false;
-    open->unnamed = !*agent->upgrade->node.version;
+    snprintf(open->from, sizeof open->from, "%s", get_display_version(agent));
     save_history_entry(agent, build_entry_key(open),
                        json_pack("{s:s, s:I, s:s, s:o, s:o, s:o, s:o, s:n, s:n}", "kind",
                                  chain_upgrade_kind(plan), "proposal", (json_int_t)plan->proposal,
@@ -130,6 +132,8 @@ void upgrade_explain_pause(const struct agent *agent, struct coord_self *own)
     if (agent->feed && agent->turn.started)
         timed &= facts->plan_at.height + 2 >=
                  (int64_t)feed_validator(agent->feed, agent->core.self).since.n;
+    /* The chain pauses validators a block before the plan becomes its current one. */
+    timed &= !facts->next.present || upgrade_now(agent).ms < chain_upgrade_time(&facts->next).ms;
     bool paused = own->status == COORD_IS_PAUSED;
     bool back = timed && failed > facts->current.proposal; /* to the version that runs */
     bool known = timed && facts->current.present;
@@ -157,7 +161,9 @@ static void record_plan_outcome(struct agent *agent)
     bool by_height = open->time_s == 0;
     bool due = by_height ? estimate_plan_query_height(agent) >= open->height
                          : agent_chain_time(agent).ms >= open->time_s * 1000;
-    bool taken = by_height ? due : is_same_plan(open, &chain_facts(agent->chain)->current);
+    bool taken = by_height
+                     ? due && !halt_settings_skip_height(agent->settings, (uint64_t)open->height)
+                     : is_same_plan(open, &chain_facts(agent->chain)->current);
     const char *verdict = "pass";
     const char *reason = NULL;
 
@@ -178,13 +184,27 @@ static void record_plan_outcome(struct agent *agent)
         open->name[0] = '\0';
 }
 
-void verdict_record_previous_version(struct agent *agent)
+/* Keeps "from" in the scheduled plan's entry at the version that the node runs, since patches come
+ * and go until then. A rolling upgrade's own version comes before its time, and does not count. */
+static void follow_previous_version(struct agent *agent)
 {
     struct pending_verdict *open = &agent->upgrade->open;
-    if (*open->name && open->unnamed && *agent->upgrade->node.version)
+    const struct query_plan *plan = &chain_facts(agent->chain)->next;
+    const struct node_height *node = &agent->upgrade->node;
+    const char *version = get_display_version(agent);
+    bool is_ahead = plan->height > 0 ? node_height_estimate_head(agent) + 1 < (uint64_t)plan->height
+                                     : upgrade_now(agent).ms < chain_upgrade_time(plan).ms;
+    bool is_requested = plan_get_method(plan) == METHOD_ROLLING && next_binary_find_request(agent);
+    if (!is_ahead || is_requested || agent->node.step != STEP_NONE)
+        return;
+    if (node->answered_ms <= agent->queries.node_started_ms) {
+        node_height_request(agent);
+    } else if (*version && strcmp(version, open->from) != 0 &&
+               strcasecmp(version, plan->name) != 0) {
+        snprintf(open->from, sizeof open->from, "%s", version);
         save_history_entry(agent, build_entry_key(open),
-                           json_pack("{s:o}", "from", json_some(get_display_version(agent))));
-    open->unnamed &= !*agent->upgrade->node.version;
+                           json_pack("{s:o}", "from", json_text(version)));
+    }
 }
 
 void verdict_follow_plans(struct agent *agent)
@@ -192,11 +212,14 @@ void verdict_follow_plans(struct agent *agent)
     const struct chain_facts *facts = chain_facts(agent->chain);
     const struct pending_verdict *open = &agent->upgrade->open;
     chain_came_back(agent->chain, open->failed);
-    if (*open->name && open->unnamed)
-        node_height_request(agent);
-    if (!facts->plan_at.known || (*open->name && is_same_plan(open, &facts->next)))
+    if (!facts->plan_at.known)
         return;
-    if (!facts->next.present && facts->plan_at.endpoint > 0)
+    if (*open->name && is_same_plan(open, &facts->next)) {
+        follow_previous_version(agent);
+        return;
+    }
+    if (!facts->next.present &&
+        (facts->plan_at.endpoint > 0 || halt_is_planned(&agent->upgrade->halt)))
         return; /* the others have gone on, and our own node has not said so */
     if (open->late && !facts->next.present && lacks_current_version(agent))
         return;

@@ -69,10 +69,7 @@ struct height_plan versions_read_pending(const struct agent *agent, bool is_need
     if (get_kind(agent) == VERSIONS_IN_TREE)
         return upgrade_info_read_pending(tree);
     const struct height_plan plan = upgrade_info_read_plan(tree->home);
-    /* A line in the log can be old, or from a stranger. A node that does halt there again, on
-     * restored data, also writes the file again. */
-    bool is_repeated = is_needed && record->stage == SWITCH_DONE &&
-                       switch_record_precedes_request(agent_dir(agent), tree->home);
+    bool is_repeated = agent->upgrade->at_height.is_repeated;
     /* The file still names the last voted plan while a later, agreed one is being installed. */
     bool is_overtaken = record->stage != SWITCH_NONE && record->stage != SWITCH_DONE &&
                         plan.height < record->plan.height && !is_needed;
@@ -146,6 +143,8 @@ bool versions_can_install(const struct agent *agent, const char *name)
                      switch_record_is_unfinished(&at_height->record);
     if (at_height->is_supervised && !versions_check_host(agent, NULL))
         return false;
+    if (!is_chosen && !versions_check_image_matters(agent, NULL))
+        return false;
     if (get_kind(agent) == VERSIONS_AS_IMAGES) {
         const struct upgrade_image *image = find_image(agent, name);
         return image && image->is_container_fit && (*image->id || is_chosen);
@@ -167,11 +166,7 @@ const char *versions_get_target(const struct agent *agent, const char *name)
 static uint64_t fingerprint_binary(const struct cosmovisor *tree, const char *name)
 {
     char path[COSMOVISOR_PATH_MAX];
-    struct stat about;
-    if (!cosmovisor_binary(tree, name, path, NULL) || stat(path, &about) != 0)
-        return 0;
-    uint64_t time = (uint64_t)about.st_mtim.tv_sec * 1000000000 + (uint64_t)about.st_mtim.tv_nsec;
-    return (uint64_t)about.st_ino * 31 + time + (uint64_t)about.st_size;
+    return cosmovisor_binary(tree, name, path, NULL) ? disk_fingerprint_file(path) : 0;
 }
 
 uint64_t versions_fingerprint(const struct agent *agent, const char *name)
@@ -220,6 +215,17 @@ bool versions_check_host(const struct agent *agent, struct fault *fault)
            (!agent->runtime || runtime_can_switch(agent->runtime, fault));
 }
 
+bool versions_check_image_matters(const struct agent *agent, struct fault *fault)
+{
+    uint64_t height = agent->node.agreed.height;
+    if (height == 0 || height != agent->upgrade->at_height.plan.height || !agent->runtime ||
+        !runtime_find_volume_binary(agent->runtime).predates_start)
+        return true;
+    return fault_set(fault, "the container starts its binary from a volume, as cosmovisor does, so "
+                            "the node stays halted at that height: replace the binary there, then "
+                            "repeat the image in `stagger reboot --to` with --force");
+}
+
 bool versions_are_unseen(const struct agent *agent)
 {
     return get_kind(agent) == VERSIONS_BY_COMMAND && !agent->upgrade->program.ready;
@@ -245,12 +251,21 @@ enum ready_state versions_get_readiness(const struct agent *agent, const char **
     return ready_get_state(program->ready);
 }
 
+/* Returns whether the home has cosmovisor's folders, into which `upgrade prepare` puts a binary. */
+static bool has_folders(const struct next_binary *program)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    snprintf(path, sizeof path, "%s/cosmovisor", program->tree.home);
+    return program->has_tree && disk_allows(path, F_OK);
+}
+
 struct shell_line versions_advise(const struct agent *agent, const char *name)
 {
     if (runtime_driver(agent->settings)->takes_image)
         return SHELL_LINE("stagger", "upgrade", "prepare", "--name", name, "--image", "IMAGE");
-    if (get_kind(agent) == VERSIONS_IN_TREE || agent->upgrade->program.has_tree)
+    if (get_kind(agent) == VERSIONS_IN_TREE || has_folders(&agent->upgrade->program))
         return SHELL_LINE("stagger", "upgrade", "prepare", "--name", name, "--file", "FILE");
-    return agent->follow.halted ? SHELL_LINE("stagger", "reboot", "--to", "VERSION")
-                                : (struct shell_line){.count = 0};
+    return agent->follow.halted && !agent->upgrade->timed
+               ? SHELL_LINE("stagger", "reboot", "--to", "VERSION")
+               : (struct shell_line){.count = 0};
 }

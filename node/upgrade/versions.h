@@ -53,6 +53,10 @@ uint64_t versions_fingerprint(const struct agent *agent, const char *name);
 /* Checks what the switch needs on the host besides the version and room for the backup. */
 MUST_CHECK bool versions_check_host(const struct agent *agent, struct fault *fault);
 
+/* Checks that a new image would change the binary, if the next upgrade is at an agreed height. Nothing
+ * else would keep the old one from running past it. */
+MUST_CHECK bool versions_check_image_matters(const struct agent *agent, struct fault *fault);
+
 /* Returns whether the next version is ready, and the explanation in `text`. */
 enum ready_state versions_get_readiness(const struct agent *agent, const char **text);
 

@@ -81,5 +81,7 @@ size_t text_character_write(uint32_t number, char *out);
 /* Hashes a message without its numbers, so that messages that differ only in heights or times
  * match. */
 uint32_t text_gist(const char *text);
+/* Returns the text's FNV-1a hash, which is the same in every release. */
+uint64_t text_hash(const char *text);
 
 #endif

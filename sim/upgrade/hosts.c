@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "sim/upgrade/upgrade.h"
+#include "coord/owner.h"
 
 #define BOOT_MS 60000
 #define DOWNLOAD_RETRY_MS 600000 /* a download is retried for so long before it fails */
@@ -121,6 +122,23 @@ static bool is_running_attempt(const struct network_host *host, const struct lad
     return host->node_up && host->data_attempt == rung->attempt;
 }
 
+/* Returns the steps, a bit for each, that the node's owner (coord/owner.h) takes for a stop or a build.
+ * They end together here, as one task. */
+static uint32_t list_owners_steps(const struct network_host *host, const struct ladder_effect *task)
+{
+    struct owner_record record = {.is_stopped = !host->node_up};
+    const struct owner_sight sight = {.runs = host->node_up,
+                                      .ladder = OWNER_LADDER_HOLDS,
+                                      .is_return = !task->node.rung.new_program};
+    uint32_t steps = 0;
+    owner_ask(&record, CAUSE_LADDER, task->kind == LADDER_BUILD ? WANT_BUILD : WANT_STOP);
+    while (owner_decide(&record, &sight).verb == OWNER_BEGIN) {
+        steps |= 1U << record.doing.step;
+        (void)owner_end_step(&record, true);
+    }
+    return steps;
+}
+
 void network_start_task(struct network *net, uint32_t host_id, const struct ladder_effect *task)
 {
     struct network_host *host = &net->hosts[host_id];
@@ -130,13 +148,14 @@ void network_start_task(struct network *net, uint32_t host_id, const struct ladd
     int64_t ms = 0;
     if (task->kind == LADDER_LAUNCH && (is_running_attempt(host, rung) || same))
         return;
-    if (task->kind == LADDER_STOP)
-        ms = host->node_up ? STOP_MS : 0;
-    else if (task->kind == LADDER_BUILD)
-        ms = estimate_build_task_ms(net, host_id, rung) + (host->node_up ? STOP_MS : 0);
-    else if (task->kind == LADDER_LAUNCH)
-        ms = host->start_ms;
-    if (task->kind == LADDER_BUILD) {
+    uint32_t steps =
+        task->kind == LADDER_STOP || task->kind == LADDER_BUILD ? list_owners_steps(host, task) : 0;
+    if (steps & 1U << OWNER_STOP && host->node_up)
+        ms += STOP_MS;
+    if (task->kind == LADDER_LAUNCH)
+        ms += host->start_ms;
+    if (steps & 1U << OWNER_BUILD) {
+        ms += estimate_build_task_ms(net, host_id, rung);
         host->starts_at_boot = false;
         network_set_node_running(net, host_id, false);
     }

@@ -111,7 +111,7 @@ static void perform(struct world *w, uint32_t v, const struct coord_effect *e)
         send(w, v, e);
         return;
     case EFFECT_RUNTIME:
-        host_step(w, v, e->step);
+        host_ask_owner(w, v, e->step);
         return;
     case EFFECT_ASK_SELF:
         world_later(w, RPC_MS, tell_self, v, a->generation);
@@ -178,6 +178,7 @@ static void start(struct world *w, uint32_t v)
     a->timer_ms = INT64_MAX;
     a->inbox_count = 0;
     a->crash_after = -1;
+    w->hosts[v].doing = (struct owner_change){.cause = CAUSE_NONE};
     coord_init(&a->core, &w->policies[v], v);
     talk_up(w, v);
     struct coord_event event = {.kind = EVENT_START};
@@ -366,10 +367,11 @@ static void tell_refused(struct world *w, const struct happening *h)
 void agents_step(struct world *w, const struct happening *h)
 {
     struct coord_event event = {.kind = EVENT_RUNTIME};
-    if (w->hosts[h->who].generation != h->what >> 8)
-        return;
     event.runtime.step = (enum coord_step_kind)(h->what >> 1 & 127);
     event.runtime.ok = h->what & 1;
+    host_end_owners_step(w, h->who, event.runtime.step, event.runtime.ok);
+    if (w->hosts[h->who].generation != h->what >> 8)
+        return;
     if (event.runtime.step == STEP_START || event.runtime.step == STEP_RESTORE)
         host_up(w, h->who);
     agents_event(w, h->who, &event);

@@ -175,7 +175,7 @@ void host_lose(struct world *w, uint32_t v)
 }
 
 /* The runtime does one thing after the other: a start waits for the reinitialisation before it. */
-void host_step(struct world *w, uint32_t v, enum coord_step_kind step)
+static void begin_step(struct world *w, uint32_t v, enum coord_step_kind step)
 {
     struct host *h = &w->hosts[v];
     bool starts = step == STEP_START || step == STEP_RESTORE;
@@ -190,6 +190,36 @@ void host_step(struct world *w, uint32_t v, enum coord_step_kind step)
         reinitialise(w, v);
     else if (!(starts && h->hung))
         end_step(w, v, step, wait_ms, true);
+}
+
+void host_end_owners_step(struct world *w, uint32_t v, enum coord_step_kind step, bool ok)
+{
+    struct host *h = &w->hosts[v];
+    if (owner_get_driver_step(h->doing.step) != step)
+        return;
+    w->owner.doing = h->doing;
+    (void)owner_end_step(&w->owner, ok);
+    h->doing = w->owner.doing;
+}
+
+void host_ask_owner(struct world *w, uint32_t v, enum coord_step_kind step)
+{
+    const struct owner_sight sight = {
+        .is_turn_running = true, .is_turn_away = true, .turn_step = step};
+    struct owner_record *owner = &w->owner;
+    struct host *h = &w->hosts[v];
+    owner->doing = h->doing;
+    owner_ask(owner, CAUSE_TURN, owner_goal_for_step(step));
+    struct owner_action action = owner_decide(owner, &sight);
+    if (action.verb == OWNER_INTERRUPT) {
+        (void)owner_end_step(owner, false);
+        action = owner_decide(owner, &sight);
+    }
+    h->doing = owner->doing;
+    if (action.verb == OWNER_BEGIN)
+        begin_step(w, v, owner_get_driver_step(h->doing.step));
+    if (h->hung) /* no result will come, and the turn asks again */
+        host_end_owners_step(w, v, step, false);
 }
 
 static void note_returned(struct world *w, uint32_t v, int64_t time_ms)

@@ -1,7 +1,6 @@
 /* Simulates new versions that do not work (--bad-version): they exit some seconds after each start,
  * hang, or sign nothing. The agent has to notice that and roll back. The simulator judges a stalled
- * node by the same rule as the daemon (coord/change.h). */
-#include "coord/change.h"
+ * node by the same rule as the daemon (coord/verdict.h). */
 #include "sim/world/world.h"
 
 #define EXIT_MIN_MS 1000
@@ -18,7 +17,7 @@ void versions_install(struct world *w, uint32_t v, bool previous)
     struct random random = random_stream(w->seed, STREAM_VERSION, (uint64_t)v << 32 | h->tries);
     bool good = previous || random_unit(&random) >= w->config->bad_version;
     h->version = good ? VERSION_GOOD : VERSION_EXITS + (enum host_version)random_below(&random, 3);
-    h->stalls = (struct trial){{0}};
+    h->evidence = (struct verdict_evidence){.height = 0};
     h->forgotten = false;
 }
 
@@ -44,12 +43,18 @@ static bool is_node_stalled(struct world *w, uint32_t v)
 {
     struct host *h = &w->hosts[v];
     uint64_t entered = w->agents[v].core.memory.entered.n, head = model_height(w->chain).n;
-    const struct trial_facts facts = {.now = {w->now_ms},
-                                      .in_step = h->synced,
-                                      .expected = entered > 0 && head > entered + FIRST_BLOCKS,
-                                      .limit_ms = TRIAL_LIMIT_MS,
-                                      .patience_ms = INT64_MAX};
-    return trial_is_stalled(&h->stalls, &facts);
+    struct verdict_account account = {.budget = VERDICT_NO_BUDGET, .share_before = VERDICT_ALL};
+    const struct verdict_sight sight = {.now = {w->now_ms},
+                                        .limit_ms = TRIAL_LIMIT_MS,
+                                        .chain = VERDICT_CHAIN_MOVES,
+                                        .answers = h->synced,
+                                        .is_in_sync = h->synced,
+                                        .height = head,
+                                        .is_in_set = entered > 0 && head > entered + FIRST_BLOCKS};
+    if (sight.is_in_set && head > h->counted_height) /* no bad version signs */
+        verdict_count_block(&account, &h->evidence, false);
+    h->counted_height = head;
+    return verdict_has_failed(verdict_judge(&account, &h->evidence, &sight));
 }
 
 /* Lets the bad version on host `who` show its fault: the node exits and is restarted, or the agent

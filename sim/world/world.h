@@ -25,6 +25,8 @@
 #include "sim/report/progress.h"
 #include "sim/report/report.h"
 #include "sim/report/trace.h"
+#include "coord/owner.h"
+#include "coord/verdict.h"
 
 #define VIEWS_MAX 12
 #define INBOX_MAX 4
@@ -74,8 +76,10 @@ struct host { /* what every block looks at comes first */
     int64_t latency_ms; /* one way, to anybody */
     int64_t reboot_ms;  /* how long its reboot takes */
     enum host_version version;
-    bool forgotten; /* that it was installed: the journal is lost */
-    struct trial stalls;
+    bool forgotten;                   /* that it was installed: the journal is lost */
+    struct verdict_evidence evidence; /* about its version, */
+    uint64_t counted_height;          /* up to this block */
+    struct owner_change doing;        /* all that the owner of its node has to remember here */
 };
 
 struct inbox {
@@ -130,7 +134,8 @@ struct world;
 typedef void world_event(struct world *w, const struct happening *h);
 
 struct world {
-    struct memory memory; /* of all arrays that do not grow */
+    struct owner_record owner; /* of whichever host is deciding: a record for each would be large */
+    struct memory memory;      /* of all arrays that do not grow */
     const struct sim_config *config;
     const struct genesis *genesis;
     uint64_t seed;
@@ -276,7 +281,10 @@ bool host_sees(const struct world *w, uint32_t v);  /* blocks reach it */
 void host_forced(struct world *w, uint32_t v);
 void host_lose(struct world *w, uint32_t v);
 enum host_end host_ends(struct world *w, uint32_t v);
-void host_step(struct world *w, uint32_t v, enum coord_step_kind step);
+/* Passes a turn's step to the owner of the node (coord/owner.h), and carries out what that decides. */
+void host_ask_owner(struct world *w, uint32_t v, enum coord_step_kind step);
+/* Tells the owner that this step has ended, unless it has begun a different one since. */
+void host_end_owners_step(struct world *w, uint32_t v, enum coord_step_kind step, bool ok);
 void hosts_seen_signing(struct world *w, int64_t time_ms); /* after a block: who is back */
 
 /* --- agents.c --- */

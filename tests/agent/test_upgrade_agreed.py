@@ -13,6 +13,7 @@ from typing import Any
 
 from tests.runbook.world import PACE, World
 from tests.support.net import poll
+from tests.support.record import read_record_part
 
 OLD, NEW = "1.5.2", "1.5.3"
 SENTRY = 4
@@ -118,7 +119,7 @@ class Crossing(Case):
         self.agent.stop()
         height = self.world.head() + 150
         self.assertIn("no agent is running", self.prepare(height).stderr)
-        record, seen = self.agent.dir / "agreed.json", ""
+        record, seen = self.agent.dir, ""
         self.agent.start()
         while (now := poll(lambda seen=seen: (text := read_or_gone(record)) != seen and text, "the record changes", PATIENCE_S)) != "gone":
             seen = now
@@ -152,11 +153,8 @@ class Sentry(Case):
         self.assert_upgraded(height, height)
 
 
-def read_or_gone(path: Path) -> str:
-    try:
-        return path.read_text()
-    except FileNotFoundError:
-        return "gone"
+def read_or_gone(agent_dir: Path) -> str:
+    return str(read_record_part(agent_dir, "agreed") or "gone")
 
 
 class Changing(Case):

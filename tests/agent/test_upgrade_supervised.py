@@ -9,6 +9,7 @@ from pathlib import Path
 
 from tests.support.agent_case import Agent
 from tests.support.net import GONE, STAGGER, Devnet, poll
+from tests.support.record import read_record_part
 
 OLD, NEW = "1.5.2", "v1.6.0"
 AHEAD = 40
@@ -129,10 +130,10 @@ class Switch(Scripted):
         self.schedule()
         self.cross()
         self.assert_upgraded()
-        request, record = self.home / "data/upgrade-info.json", self.agent.dir / "height.json"
+        request = self.home / "data/upgrade-info.json"
         self.net.wait_height(self.net.height() + 3)
         request.touch()
-        poll(lambda: record.stat().st_mtime_ns >= request.stat().st_mtime_ns, "the record is saved again")
+        poll(lambda: read_record_part(self.agent.dir, "height")["past_ns"] >= request.stat().st_mtime_ns, "the record is saved again")
         self.assertEqual(self.list_installed(), [NEW])
 
     def test_a_missing_version_then_a_broken_one_then_a_good_one(self):
@@ -185,5 +186,5 @@ class LeftAlone(Scripted):
         self.net.wait_height(self.net.height(1) + 60, 1)  # longer than a node can take to open its RPC
         self.assertEqual(self.list_installed(), [])
         self.run_script("start")
-        poll(lambda: (self.agent.dir / "height.json").exists(), "the agent notes that the node is past it")
+        poll(lambda: read_record_part(self.agent.dir, "height"), "the agent notes that the node is past it")
         self.assertEqual(self.list_installed(), [])

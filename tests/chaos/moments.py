@@ -1,7 +1,7 @@
 """Names the moments at which the agent of a host can be killed, and kills it at one of them.
 
 A moment is just before one of its changes of a file, on any disk, or just after the node has started or begun to stop. The third renaming of
-something to trial.json is `rename:trial.json:3`. Such a name outlasts most changes of the program, which a mere count would not.
+something to owner.json is `rename:trial.json:3`. Such a name outlasts most changes of the program, which a mere count would not.
 """
 import asyncio
 import contextlib

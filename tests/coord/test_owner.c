@@ -105,6 +105,36 @@ static void start_yields_to_a_restart(void **state)
     assert_false(owner_is_restarting(&record));
 }
 
+static void crashed_node_is_started_as_it_is(void **state)
+{
+    (void)state;
+    sight.runs = false;
+    sight.is_stuck = sight.is_in_maintenance = true;
+    expect(OWNER_LEAVE_ALONE, BECAUSE_MAINTENANCE);
+    sight.is_in_maintenance = false;
+    expect_begin(OWNER_START, BECAUSE_NODE_IS_STUCK);
+    assert_false(owner_is_upgrade(&record.doing));
+}
+
+static void node_at_a_cancelled_height_is_restarted(void **state)
+{
+    (void)state;
+    sight.is_stuck = true;
+    run_step(OWNER_STOP, BECAUSE_NODE_IS_STUCK);
+    kill_agent();
+    run_step(OWNER_START, BECAUSE_START_IS_OWED);
+}
+
+static void start_at_a_height_yields_to_a_different_version(void **state)
+{
+    (void)state;
+    owner_ask(&record, CAUSE_HEIGHT, WANT_START);
+    expect_begin(OWNER_START, BECAUSE_HEIGHT);
+    owner_ask(&record, CAUSE_HEIGHT, WANT_SWITCH);
+    expect(OWNER_INTERRUPT, BECAUSE_START_YIELDS);
+    assert_true(end_step(false));
+}
+
 static void install_does_not_yield_to_a_restart(void **state)
 {
     (void)state;
@@ -218,6 +248,9 @@ int main(void)
         STORY(failed_install_ends_its_change),
         STORY(restart_owes_its_start_after_a_kill),
         STORY(start_yields_to_a_restart),
+        STORY(crashed_node_is_started_as_it_is),
+        STORY(node_at_a_cancelled_height_is_restarted),
+        STORY(start_at_a_height_yields_to_a_different_version),
         STORY(install_does_not_yield_to_a_restart),
         STORY(setting_is_written_while_the_node_is_down),
         STORY(maintenance_keeps_a_height_away),

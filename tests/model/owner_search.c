@@ -1,6 +1,7 @@
 /* Searches every order of events on a small simulated host for a step of the node's owner that
  * breaks an invariant (coord/HOST.md). The agent can be killed at any moment, and any step can fail.
- * From each state it also lets the accidents stop, and checks that all that was asked for ends. */
+ * From each state it also lets the accidents stop, and checks that all that was asked for ends.
+ * Each world has a part of the events, since all of them together have too many orders. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,6 +29,14 @@ enum event {
     OPERATOR_PAUSES,
     OPERATOR_STOPS_NODE,
     OPERATOR_LENDS_NODE,
+    NODE_CRASHES, /* while an agreed height has switched its supervisor's restarts off */
+    RETURN_IS_REQUESTED,
+    TIMER_RESTARTS,
+    TIMER_PAUSES,
+    OPERATOR_CANCELS,
+    OPERATOR_CONFIRMS,
+    UPGRADE_INFO_IS_RESTORED,
+    OLD_VERSION_IS_REQUESTED,
     /* These are accidents. */
     STEP_FAILS,
     AGENT_IS_KILLED,
@@ -35,13 +44,67 @@ enum event {
     EVENT_COUNT,
 };
 
+static const char *const event_names[EVENT_COUNT] = {"the step succeeds",
+                                                     "the operator unpauses",
+                                                     "each part asks again",
+                                                     "the turn comes",
+                                                     "a patch is requested",
+                                                     "a restart without a turn is requested",
+                                                     "a setting is due",
+                                                     "an upgrade's height comes",
+                                                     "the chain halts",
+                                                     "the attempt is abandoned",
+                                                     "the operator pauses",
+                                                     "the operator stops the node",
+                                                     "the operator lends the node",
+                                                     "the node crashes",
+                                                     "the previous version is requested",
+                                                     "a timer requests a restart",
+                                                     "a timer pauses until the boot",
+                                                     "the operator cancels",
+                                                     "the operator confirms the version again",
+                                                     "a restore renews upgrade-info.json",
+                                                     "the first version is requested",
+                                                     "the step fails",
+                                                     "the agent is killed",
+                                                     "the host boots"};
+
+#define BIT(event) (1U << (event))
+#define ALWAYS                                                                                     \
+    ((BIT(CALM_COUNT) - 1) | BIT(PATCH_IS_REQUESTED) | BIT(STEP_FAILS) | BIT(AGENT_IS_KILLED) |    \
+     BIT(HOST_BOOTS))
+
+static const uint32_t worlds[] = {
+    /* Every part wants the node. */
+    ALWAYS | (BIT(NODE_CRASHES) - 1),
+    /* Versions meet an upgrade. */
+    ALWAYS | BIT(HEIGHT_COMES) | BIT(NODE_CRASHES) | BIT(RESTART_IS_REQUESTED) |
+        BIT(RETURN_IS_REQUESTED) | BIT(UPGRADE_INFO_IS_RESTORED) | BIT(OLD_VERSION_IS_REQUESTED),
+    /* Later commands meet earlier ones. */
+    ALWAYS | BIT(OPERATOR_PAUSES) | BIT(OPERATOR_STOPS_NODE) | BIT(NODE_CRASHES) |
+        BIT(RETURN_IS_REQUESTED) | BIT(TIMER_RESTARTS) | BIT(TIMER_PAUSES) | BIT(OPERATOR_CANCELS) |
+        BIT(OPERATOR_CONFIRMS),
+};
+
+enum version {
+    FIRST_VERSION = 1,
+    FIRST_PATCH,
+    UPGRADED_VERSION,
+    UPGRADED_PATCH
+}; /* as fingerprints */
+
 struct host {
+    uint32_t world;
     struct owner_record record;
     enum coord_step_kind turn_step;
     enum owner_goal ladder_goal; /* that the ladder's state needs */
     uint32_t happened;           /* a bit for each event */
     uint32_t accidents;
-    bool runs, is_in_maintenance, is_switch_due, is_setting_due, is_patch_queued;
+    bool runs, is_in_maintenance, is_switch_due, is_setting_due;
+    enum version version;
+    bool has_way_back, is_stuck, is_upgraded;
+    bool ends_with_boot, is_work_unfinished; /* of the maintenance */
+    int64_t written_ns, past_ns;             /* of upgrade-info.json */
     bool is_suspended, is_launch_done, is_return, has_attempts_version;
     bool is_kept_up;      /* a driver that is the node's parent would start it */
     bool is_left_stopped; /* by a restart or a setting, which no other driver undoes */
@@ -54,9 +117,9 @@ static void require(bool holds, const char *invariant)
 {
     if (holds)
         return;
-    printf("VIOLATION of %s: after the events", invariant);
+    printf("VIOLATION of %s: after these events", invariant);
     for (uint32_t i = 0; i < depth; i++)
-        printf(" %d", (int)path[i]);
+        printf("\n    %s", event_names[path[i]]);
     printf("\n");
     exit(1);
 }
@@ -68,10 +131,48 @@ static bool has_happened(const struct host *host, enum event event)
 
 /* --- the agent --- */
 
+/* Returns the oldest request that waits for its turn, or NULL. */
+static const struct request *find_queued(const struct host *host)
+{
+    const struct requests *requests = &host->record.requests;
+    for (uint32_t i = 0; i < requests->count; i++)
+        if (requests->list[i].stage == REQUEST_WAITING)
+            return &requests->list[i];
+    return NULL;
+}
+
+static bool is_queued(const struct host *host, enum request_kind kind)
+{
+    const struct request *queued = find_queued(host);
+    return queued && queued->kind == kind;
+}
+
+/* Tells the requests that this event has ended the work of their turn. */
+static void end_errand(struct host *host, struct coord_event event)
+{
+    const struct coord_memory before = {.errand = ERRAND_REBOOT, .step = host->turn_step};
+    requests_follow_turn(&host->record.requests, &event, &before,
+                         &(struct coord_memory){.errand = ERRAND_NONE}, "");
+}
+
+/* Does what the agent does each second. The node's log still has the line of its halt. */
+static void watch_node(struct host *host)
+{
+    const struct era_sight sight = {
+        .is_past = host->runs, .says_needed = !host->runs, .written_ns = host->written_ns};
+    if (host->runs && !host->is_switch_due)
+        (void)era_note_version(&host->record.versions, host->version, host->record.requests.era);
+    if (host->is_upgraded)
+        host->is_switch_due |= era_is_upgrade_repeated(&host->past_ns, &sight);
+}
+
 static struct owner_sight look(const struct host *host)
 {
     enum coord_step_kind turn_step = host->is_suspended ? STEP_NONE : host->turn_step;
     struct owner_sight sight = {.runs = host->runs,
+                                .is_stuck = host->is_stuck,
+                                .ends_with_boot = host->ends_with_boot,
+                                .is_return_queued = is_queued(host, REQUEST_RETURN),
                                 .is_starting = host->record.doing.step == OWNER_START,
                                 .is_turn_running = !host->is_suspended,
                                 .is_in_maintenance = host->is_in_maintenance,
@@ -99,9 +200,15 @@ static void check_step(const struct host *host, bool was_held)
     require(!host->is_suspended || doing->cause == CAUSE_LADDER || step == OWNER_STOP, "one-chain");
     require(!host->is_suspended || step != OWNER_START || host->has_attempts_version, "same-era");
     require(step != OWNER_BUILD || !host->is_return || host->has_attempts_version, "same-era");
-    require(!is_turns || step != OWNER_INSTALL || !host->is_patch_queued ||
-                host->record.requests.list[0].era == host->record.requests.era,
+    const struct request *queued = find_queued(host);
+    require(!is_turns || step != OWNER_INSTALL || !queued ||
+                queued->era == host->record.requests.era,
             "same-era");
+    require(doing->cause != CAUSE_HEIGHT || step != OWNER_INSTALL || !host->is_upgraded,
+            "same-era");
+    require(!owner_is_upgrade(doing) || !host->has_way_back || host->is_switch_due ||
+                host->is_suspended,
+            "never-jailed");
 }
 
 static void decide(struct host *host)
@@ -113,7 +220,7 @@ static void decide(struct host *host)
         const struct owner_sight sight = look(host);
         action = owner_decide(&host->record, &sight);
         if (action.verb == OWNER_END_REQUESTS)
-            host->is_patch_queued &= !requests_end_outdated(&host->record.requests);
+            (void)requests_end_outdated(&host->record.requests);
     } while (action.verb == OWNER_END_REQUESTS);
     host->is_kept_up = action.verb == OWNER_KEEP_UP;
     require(!host->is_kept_up || !(host->is_in_maintenance || host->is_suspended), "held-down");
@@ -138,6 +245,21 @@ static void ask_again(struct host *host)
         owner_ask(record, CAUSE_SETTING, WANT_RELOAD);
 }
 
+static void install_version(struct host *host, const struct owner_change *done)
+{
+    bool is_later = owner_is_upgrade(done) || host->version >= UPGRADED_VERSION;
+    if (owner_is_upgrade(done) || is_queued(host, REQUEST_RETURN)) {
+        host->version = is_later ? UPGRADED_VERSION : FIRST_VERSION;
+        host->has_way_back = false;
+    } else if (is_queued(host, REQUEST_INSTALL)) {
+        host->version = is_later ? UPGRADED_PATCH : FIRST_PATCH;
+        host->has_way_back = true;
+    }
+    if (done->cause == CAUSE_TURN)
+        end_errand(host,
+                   (struct coord_event){.kind = EVENT_RUNTIME, .runtime = {STEP_REINIT, true}});
+}
+
 static void apply_step(struct host *host, const struct owner_change *done)
 {
     if (done->step == OWNER_STOP || done->step == OWNER_START) {
@@ -147,10 +269,8 @@ static void apply_step(struct host *host, const struct owner_change *done)
     }
     host->is_setting_due &= done->step != OWNER_WRITE_SETTING;
     host->has_attempts_version |= done->step == OWNER_INSTALL && done->cause == CAUSE_LADDER;
-    if (done->step == OWNER_INSTALL && done->cause == CAUSE_TURN && host->is_patch_queued) {
-        host->is_patch_queued = false;
-        host->record.requests.list[0].stage = REQUEST_DONE;
-    }
+    if (done->step == OWNER_INSTALL)
+        install_version(host, done);
 }
 
 /* Tells a part that its change has succeeded, and lets it ask for the next one. */
@@ -158,6 +278,7 @@ static void report_success(struct host *host, const struct owner_change *done)
 {
     static const enum coord_step_kind next[] = {
         [STEP_STOP] = STEP_REINIT, [STEP_REINIT] = STEP_START, [STEP_START] = STEP_NONE};
+    host->is_upgraded |= host->is_switch_due && done->cause == CAUSE_HEIGHT;
     host->is_switch_due &= done->cause != CAUSE_HEIGHT;
     if (done->cause == CAUSE_TURN)
         host->turn_step = next[host->turn_step];
@@ -174,6 +295,7 @@ static void end_step(struct host *host, bool ok)
     const struct owner_change done = host->record.doing;
     if (ok)
         apply_step(host, &done);
+    host->is_stuck &= done.step != OWNER_START;
     host->is_left_stopped &= ok || done.step != OWNER_START; /* status reports that failure */
     host->is_launch_done &= done.cause != CAUSE_LADDER;
     if (owner_end_step(&host->record, ok) && ok)
@@ -208,7 +330,7 @@ static bool is_possible(const struct host *host, enum event event)
         [STEP_SUCCEEDS] = is_busy,
         [OPERATOR_UNPAUSES] = host->is_in_maintenance,
         [PARTS_ASK] = !is_busy && has_work(host),
-        [TURN_COMES] = is_free && host->is_patch_queued,
+        [TURN_COMES] = is_free && find_queued(host),
         [PATCH_IS_REQUESTED] = !has_halted,
         [RESTART_IS_REQUESTED] = !host->is_in_maintenance && (!has_halted || host->is_launch_done),
         [SETTING_IS_DUE] = !has_halted,
@@ -218,6 +340,14 @@ static bool is_possible(const struct host *host, enum event event)
         [OPERATOR_PAUSES] = is_free && !is_busy,
         [OPERATOR_STOPS_NODE] = host->is_in_maintenance && !is_busy,
         [OPERATOR_LENDS_NODE] = host->is_in_maintenance && has_halted,
+        [NODE_CRASHES] = host->runs && !is_busy,
+        [RETURN_IS_REQUESTED] = is_free && host->has_way_back,
+        [TIMER_RESTARTS] = is_free,
+        [TIMER_PAUSES] = host->is_in_maintenance,
+        [OPERATOR_CANCELS] = is_free && is_queued(host, REQUEST_INSTALL),
+        [OPERATOR_CONFIRMS] = is_free && has_happened(host, OPERATOR_CANCELS),
+        [UPGRADE_INFO_IS_RESTORED] = host->is_upgraded && host->runs,
+        [OLD_VERSION_IS_REQUESTED] = host->is_upgraded,
         [STEP_FAILS] = is_busy,
         [AGENT_IS_KILLED] = true,
         [HOST_BOOTS] = !host->runs};
@@ -234,18 +364,55 @@ static void apply_ladder_event(struct host *host, enum event event)
     owner_ask(&host->record, CAUSE_LADDER, WANT_STOP);
 }
 
+static void request_turn(struct host *host, enum request_kind kind, const char *version)
+{
+    struct request wanted = {.kind = kind, .needs_turn = true};
+    snprintf(wanted.version, sizeof wanted.version, "%s", version);
+    (void)requests_accept(&host->record.requests, &wanted);
+}
+
+/* Takes a command of the operator or of a timer, if the event is one. */
+static void apply_command(struct host *host, enum event event)
+{
+    const struct owner_sight sight = look(host);
+    if (event == OPERATOR_CONFIRMS)
+        require(request_can_be_repeated(requests_find_latest(&host->record.requests, "patch")),
+                "requests-end");
+    if (event == PATCH_IS_REQUESTED || event == OPERATOR_CONFIRMS) {
+        request_turn(host, REQUEST_INSTALL, "patch");
+    } else if (event == RETURN_IS_REQUESTED) {
+        request_turn(host, REQUEST_RETURN, "previous");
+    } else if (event == TIMER_RESTARTS) {
+        request_turn(host, REQUEST_RESTART,
+                     owner_covers_routine(&sight, ROUTINE_RESTART) ? "previous" : "");
+        require(!sight.is_return_queued || is_queued(host, REQUEST_RETURN), "requests-end");
+    } else if (event == TIMER_PAUSES) {
+        host->ends_with_boot = !owner_covers_routine(&sight, ROUTINE_PAUSE_UNTIL_BOOT);
+        host->is_work_unfinished = !host->runs;
+    } else if (event == OPERATOR_CANCELS) {
+        end_errand(host, (struct coord_event){.kind = EVENT_OPERATOR});
+    } else if (event == OLD_VERSION_IS_REQUESTED) {
+        require(era_has_ended_for(&host->record.versions, FIRST_VERSION), "same-era");
+    }
+}
+
 static void apply_event(struct host *host, enum event event)
 {
-    const struct request patch = {.kind = REQUEST_INSTALL, .version = "v1.1", .needs_turn = true};
     struct owner_record *record = &host->record;
     path[depth++] = event;
     host->happened |= (uint32_t)(event >= CALM_COUNT && event < STEP_FAILS) << event;
     host->accidents += event >= STEP_FAILS;
     host->is_setting_due |= event == SETTING_IS_DUE;
     host->is_switch_due |= event == HEIGHT_COMES;
-    host->is_patch_queued |= event == PATCH_IS_REQUESTED;
+    host->written_ns += event == UPGRADE_INFO_IS_RESTORED;
+    if (event == HOST_BOOTS && host->is_in_maintenance && host->ends_with_boot) {
+        require(!host->is_work_unfinished, "held-down");
+        host->is_in_maintenance = false;
+    }
     host->is_in_maintenance ^= event == OPERATOR_PAUSES || event == OPERATOR_UNPAUSES;
-    host->runs = event == HOST_BOOTS || (host->runs && event != OPERATOR_STOPS_NODE);
+    host->runs = event == HOST_BOOTS ||
+                 (host->runs && event != OPERATOR_STOPS_NODE && event != NODE_CRASHES);
+    host->is_stuck |= event == NODE_CRASHES;
     host->is_left_stopped &= !host->runs && event != OPERATOR_PAUSES;
     record->is_lent |= event == OPERATOR_LENDS_NODE;
     if (event == TURN_COMES)
@@ -254,8 +421,6 @@ static void apply_event(struct host *host, enum event event)
         end_step(host, event == STEP_SUCCEEDS);
     else if (event == PARTS_ASK || event == TURN_COMES)
         ask_again(host);
-    else if (event == PATCH_IS_REQUESTED)
-        (void)requests_accept(&record->requests, &patch);
     else if (event == RESTART_IS_REQUESTED)
         owner_ask(record, CAUSE_RESTART, WANT_STOP);
     else if (event == HEIGHT_COMES)
@@ -264,6 +429,9 @@ static void apply_event(struct host *host, enum event event)
         apply_ladder_event(host, event);
     else if (event == AGENT_IS_KILLED || event == HOST_BOOTS)
         kill_agent(host);
+    else
+        apply_command(host, event);
+    watch_node(host);
     decide(host);
 }
 
@@ -282,7 +450,8 @@ static void check_that_requests_end(struct host host)
             event++;
         }
     }
-    require(!owner_is_restarting(&host.record) && !host.is_left_stopped, "requests-end");
+    require(!owner_is_restarting(&host.record) && !host.is_left_stopped && !host.is_stuck,
+            "requests-end");
     require(host.runs || host.is_kept_up || has_happened(&host, OPERATOR_STOPS_NODE),
             "requests-end");
     depth = depth_before;
@@ -294,8 +463,20 @@ static bool remember(const struct host *host, uint32_t *count)
     static uint64_t seen[SEEN_SIZE];
     const struct owner_record *record = &host->record;
     const struct owner_change *doing = &record->doing;
-    const uint64_t fields[] = {record->requests.list[0].era,
-                               record->requests.list[0].stage,
+    uint64_t requests = 0;
+    for (const struct request *one = record->requests.list; one->id != 0; one++)
+        requests =
+            requests << 8 | 1U << 7 | (uint32_t)(one->era > 0) << 6 | one->kind << 3 | one->stage;
+    const uint64_t fields[] = {requests,
+                               host->world,
+                               host->version,
+                               host->has_way_back,
+                               host->is_stuck,
+                               host->is_upgraded,
+                               host->ends_with_boot,
+                               host->is_work_unfinished,
+                               (uint64_t)host->past_ns,
+                               record->versions.list[0].fingerprint,
                                record->owes_start,
                                record->is_lent,
                                record->is_stopped,
@@ -315,7 +496,6 @@ static bool remember(const struct host *host, uint32_t *count)
                                host->is_in_maintenance,
                                host->is_switch_due,
                                host->is_setting_due,
-                               host->is_patch_queued,
                                host->is_suspended,
                                host->is_launch_done,
                                host->has_attempts_version,
@@ -341,7 +521,7 @@ static void explore(const struct host *host, uint32_t *count)
     require(depth < MOVES_MAX - 1, "search-depth");
     check_that_requests_end(*host);
     for (enum event event = 0; event < EVENT_COUNT; event++) {
-        if (!is_possible(host, event))
+        if (!(host->world & BIT(event)) || !is_possible(host, event))
             continue;
         struct host next = *host;
         apply_event(&next, event);
@@ -353,7 +533,12 @@ static void explore(const struct host *host, uint32_t *count)
 int main(void)
 {
     uint32_t count = 0;
-    explore(&(struct host){.runs = true, .is_kept_up = true}, &count);
+    for (size_t i = 0; i < sizeof worlds / sizeof *worlds; i++) {
+        struct host host = {
+            .world = worlds[i], .runs = true, .is_kept_up = true, .version = FIRST_VERSION};
+        watch_node(&host);
+        explore(&host, &count);
+    }
     printf("%u states\n", (unsigned)count);
     return 0;
 }

@@ -142,8 +142,9 @@ void upgrade_note_exit(struct agent *a)
     (void)a;
 }
 
-bool target_is_early(const struct agent *a, const char *target, char *text, size_t size)
+bool target_is_early(const struct agent *a, const char *target, bool is_forced, char *text,
+                     size_t size)
 {
-    (void)a, (void)target, (void)text, (void)size;
+    (void)a, (void)target, (void)is_forced, (void)text, (void)size;
     return false;
 }

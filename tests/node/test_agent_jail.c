@@ -111,7 +111,7 @@ static void an_earlier_jail_renews_nothing(void **state)
     record->account.missed = 30;
     guard_save_trial(desk_agent);
     guard_load_trial(desk_agent);
-    assert_true(file_remove(agent_dir(desk_agent), "trial.json"));
+    assert_true(file_remove(agent_dir(desk_agent), "owner.json"));
     guard_poll_budget(desk_agent);
     assert_int_equal(record->account.missed, 30);
 }

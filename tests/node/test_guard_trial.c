@@ -50,7 +50,7 @@ static int begin_test(void **state)
 
 static int end_test(void **state)
 {
-    (void)file_remove(agent_dir(agent), "trial.json");
+    (void)file_remove(agent_dir(agent), "owner.json");
     (void)guard_free_reserve(agent);
     agent->runtime = NULL;
     chain_destroy(&agent->chain);

@@ -10,6 +10,8 @@
 
 #include "node/base/file.h"
 #include "node/state/state.h"
+#include "node/state/record_file.h"
+#include "node/base/json_value.h"
 
 #define FOLDER "/tmp/stagger-requests-XXXXXX"
 #define NAME "owner.json"
@@ -48,25 +50,80 @@ static void load_from(const char *text)
     agent_load_record(agent);
 }
 
+static uint64_t accept_request(enum request_owner owner, enum request_kind kind,
+                               const char *version, bool needs_turn)
+{
+    struct request wanted = {.owner = owner, .kind = kind, .needs_turn = needs_turn};
+    snprintf(wanted.version, sizeof wanted.version, "%s", version);
+    uint64_t id = requests_accept(&agent->owner.requests, &wanted);
+    agent_save_record(agent);
+    return id;
+}
+
+static int64_t read_part(enum record_part part)
+{
+    json_t *value = record_load_part(folder, part);
+    int64_t height = in_number(value, "height");
+    json_decref(value);
+    return height;
+}
+
+static void save_part(enum record_part part, int height)
+{
+    assert_true(record_save_part(folder, part, json_pack("{s:i}", "height", height), NULL));
+}
+
+static void an_earlier_file_counts_until_its_part_is_saved(void **state)
+{
+    (void)state;
+    save_part(RECORD_AGREED, 100);
+    assert_true(json_save(folder, "agreed.json", json_pack("{s:i}", "height", 200), NULL));
+    save_part(RECORD_HEIGHT, 300);
+    assert_int_equal(read_part(RECORD_AGREED), 200);
+    save_part(RECORD_AGREED, 400);
+    assert_null(json_load(folder, "agreed.json"));
+    assert_int_equal(read_part(RECORD_AGREED), 400);
+    assert_int_equal(read_part(RECORD_HEIGHT), 300);
+}
+
+static void a_lost_part_stays_damaged_until_it_is_saved(void **state)
+{
+    (void)state;
+    load_from("{\"version\":1,\"agreed\":{");
+    save_part(RECORD_TRIAL, 1);
+    assert_true(record_load_part(folder, RECORD_AGREED) == json_false());
+    assert_true(record_save_part(folder, RECORD_AGREED, NULL, NULL));
+    assert_null(record_load_part(folder, RECORD_AGREED));
+}
+
+static void eras_outlast_the_agent(void **state)
+{
+    (void)state;
+    era_note_version(&agent->owner.versions, UINT64_MAX, 0);
+    agent->owner.requests.has_changed = era_note_version(&agent->owner.versions, 0, 500);
+    agent_save_record(agent);
+    agent->owner = (struct owner_record){.owes_start = false};
+    agent_load_record(agent);
+    assert_true(era_has_ended_for(&agent->owner.versions, UINT64_MAX));
+}
+
 static void owner_and_outcome_outlast_the_agent(void **state)
 {
     (void)state;
-    uint64_t first = agent_accept_request(agent, REQUEST_OF_PLAN, REQUEST_INSTALL, "v \"2\"", true);
-    uint64_t second =
-        agent_accept_request(agent, REQUEST_OF_AGREED_HEIGHT, REQUEST_RESTART, "", true);
+    uint64_t first = accept_request(REQUEST_OF_PLAN, REQUEST_INSTALL, "v \"2\"", true);
+    uint64_t second = accept_request(REQUEST_OF_AGREED_HEIGHT, REQUEST_RESTART, "", true);
     agent_load_record(agent);
     assert_int_equal(requests_find_latest(&agent->owner.requests, "v \"2\"")->id, first);
     assert_int_equal(requests_find(&agent->owner.requests, first)->stage, REQUEST_REPLACED);
     assert_true(requests_withdraw(&agent->owner.requests, REQUEST_OF_AGREED_HEIGHT));
-    assert_true(agent_accept_request(agent, REQUEST_OF_OPERATOR, REQUEST_RETURN, "v1", false) >
-                second);
+    assert_true(accept_request(REQUEST_OF_OPERATOR, REQUEST_RETURN, "v1", false) > second);
 }
 
 static void a_failed_write_is_repeated(void **state)
 {
     (void)state;
     assert_int_equal(rmdir(folder), 0);
-    agent_accept_request(agent, REQUEST_OF_OPERATOR, REQUEST_INSTALL, "v2", true);
+    accept_request(REQUEST_OF_OPERATOR, REQUEST_INSTALL, "v2", true);
     assert_int_equal(mkdir(folder, 0700), 0);
     agent_save_record(agent);
     agent_load_record(agent);
@@ -79,10 +136,10 @@ static void what_cannot_be_read_is_left_out(void **state)
     load_from("{\"version\":1,\"requests\":[{\"id\":");
     assert_int_equal(agent->owner.requests.count, 0);
     load_from(
-        "{\"version\":1,\"requests\":[7,"
+        "{\"version\":1,\"owner\":{\"requests\":[7,"
         "{\"id\":2,\"owner\":\"plan\",\"kind\":\"install\",\"target\":\"v2\",\"stage\":\"failed\"},"
         "{\"id\":2,\"owner\":\"plan\",\"kind\":\"install\",\"target\":\"v2\",\"stage\":\"done\"},"
-        "{\"id\":3,\"owner\":\"ladder\",\"kind\":\"install\",\"target\":\"v2\",\"stage\":\"done\"}]}");
+        "{\"id\":3,\"owner\":\"ladder\",\"kind\":\"install\",\"target\":\"v2\",\"stage\":\"done\"}]}}");
     assert_int_equal(agent->owner.requests.count, 1);
     assert_int_equal(requests_find_latest(&agent->owner.requests, "v2")->stage, REQUEST_FAILED);
 }
@@ -92,6 +149,9 @@ int main(void)
 #define WITH_AGENT(name) cmocka_unit_test_setup_teardown(name, create_agent, destroy_agent)
     const struct CMUnitTest tests[] = {
         WITH_AGENT(owner_and_outcome_outlast_the_agent),
+        WITH_AGENT(an_earlier_file_counts_until_its_part_is_saved),
+        WITH_AGENT(a_lost_part_stays_damaged_until_it_is_saved),
+        WITH_AGENT(eras_outlast_the_agent),
         WITH_AGENT(a_failed_write_is_repeated),
         WITH_AGENT(what_cannot_be_read_is_left_out),
     };

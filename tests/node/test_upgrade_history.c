@@ -120,18 +120,18 @@ static void record_passed_upgrade(const struct history_paths *paths, const char 
 static void test_versions_replaced_at_a_height_are_past(void **state)
 {
     const struct history_paths *paths = *state;
-    char since[40] = "";
+    struct height_plan since;
     record_passed_upgrade(paths, "v2", 51, "v1", "height");
     record_passed_upgrade(paths, "v3", 70, "v2", "height");
     record_passed_upgrade(paths, "v3.1", 80, "v3", "rolling");
-    assert_true(history_is_version_obsolete(paths->dir, "v1", since, sizeof since));
-    assert_string_equal(since, "v2");
-    assert_true(history_is_version_obsolete(paths->dir, "v2", since, sizeof since));
-    assert_string_equal(since, "v3");
-    assert_false(history_is_version_obsolete(paths->dir, "v3", since, sizeof since));
-    assert_false(history_is_version_obsolete(paths->dir, "v2.0.1", since, sizeof since));
+    assert_true(history_is_version_obsolete(paths->dir, "v1", &since));
+    assert_string_equal(since.name, "v2");
+    assert_true(history_is_version_obsolete(paths->dir, "v2", &since));
+    assert_string_equal(since.name, "v3");
+    assert_false(history_is_version_obsolete(paths->dir, "v3", &since));
+    assert_false(history_is_version_obsolete(paths->dir, "v2.0.1", &since));
     record_passed_upgrade(paths, "v1", 90, "v3", "height"); /* and back by a plan */
-    assert_false(history_is_version_obsolete(paths->dir, "v1", since, sizeof since));
+    assert_false(history_is_version_obsolete(paths->dir, "v1", &since));
 }
 
 static void test_unknown_fields_are_kept(void **state)

@@ -66,7 +66,7 @@ static void test_record_is_read_as_it_was_saved(void **state)
     assert_true(read.owes_start && read.replaces && !read.is_requested);
     assert_string_equal(read.target, OURS);
     assert_true(read.fingerprint == UINT64_MAX);
-    file_remove(dir, "height.json");
+    file_remove(dir, "owner.json");
     assert_int_equal(rmdir(dir), 0);
 }
 

@@ -21,6 +21,7 @@ from tests.fleet.place import Place, own_world
 from tests.real.network import HOST, set_values
 from tests.real.open import OpenFleet, OpenHost, OpenNet
 from tests.support.net import STAGGER, poll
+from tests.support.record import read_record_part
 
 CONFIG = "/cosmos.base.node.v1beta1.Service/Config"
 GRPC_PORT = 75  # of a network's hundred
@@ -135,9 +136,9 @@ class AgreedHost(OpenHost):
         self.make_binary(self.dir / "download", "v2")
         with subprocess.Popen([STAGGER, "upgrade", "prepare", "--name", "v2", "--height", str(height), "--file", self.dir / "download/simd",
                                "--config", self.conf], stdout=subprocess.DEVNULL) as command:
-            poll(lambda: (self.agent_dir / "agreed.json").exists() or command.poll() is not None, "the plan is recorded", PATIENCE_S)
+            poll(lambda: read_record_part(self.agent_dir, "agreed") or command.poll() is not None, "the plan is recorded", PATIENCE_S)
             self.restart()
-        assert command.returncode in (0, 3) and (self.agent_dir / "agreed.json").exists()
+        assert command.returncode in (0, 3) and read_record_part(self.agent_dir, "agreed")
 
     def kill_during_switch(self) -> None:
         poll((self.dir / "switching").exists, f"agent {self.number} switches", PATIENCE_S, 0.1)

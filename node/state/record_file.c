@@ -1,0 +1,86 @@
+/* Reads and writes the parts of owner.json (record_file.h). */
+#include "node/state/record_file.h"
+
+#include "node/base/file.h"
+#include "node/base/json_value.h"
+
+#define VERSION 1
+#define SIZE_LIMIT 32768
+
+static const struct {
+    const char *key, *earlier_file;
+} parts[RECORD_PART_COUNT] = {[RECORD_OWNER] = {"owner", NULL},
+                              [RECORD_TRIAL] = {"trial", "trial.json"},
+                              [RECORD_HEIGHT] = {"height", "height.json"},
+                              [RECORD_AGREED] = {"agreed", "agreed.json"}};
+
+/* Reads a file into `content`: an object, NULL if it is missing, or else JSON false. Fails if it
+ * cannot be read now, since it might be whole. */
+static bool read_object(const char *dir, const char *name, json_t **content, struct fault *fault)
+{
+    char text[SIZE_LIMIT];
+    size_t size = 0;
+    bool is_missing = false;
+    bool is_read = file_load(dir, name, text, sizeof text, &size, &is_missing, fault);
+    *content = is_read ? json_loadb(text, size, 0, NULL) : NULL;
+    if (!is_missing && !json_is_object(*content)) {
+        json_decref(*content);
+        *content = json_false();
+    }
+    return is_read || is_missing || fault_within(fault, name);
+}
+
+static json_t *load_earlier_file(const char *dir, enum record_part part)
+{
+    json_t *content = NULL;
+    if (parts[part].earlier_file)
+        (void)read_object(dir, parts[part].earlier_file, &content, NULL);
+    return content;
+}
+
+json_t *record_load_part(const char *dir, enum record_part part)
+{
+    json_t *file, *value = load_earlier_file(dir, part);
+    if (value)
+        return value;
+    (void)read_object(dir, RECORD_FILE, &file, NULL);
+    value = json_incref(json_is_false(file) ? file : json_object_get(file, parts[part].key));
+    json_decref(file);
+    return value;
+}
+
+/* Returns a new record. In place of a damaged one, each part counts as damaged until it is saved. */
+static json_t *create_record(bool is_damaged)
+{
+    json_t *file = json_pack("{s:i}", "version", VERSION);
+    for (int part = 0; is_damaged && part < RECORD_PART_COUNT; part++)
+        json_set(file, parts[part].key, json_false());
+    return file;
+}
+
+static bool remove_earlier_file(const char *dir, enum record_part part, struct fault *fault)
+{
+    json_t *content = load_earlier_file(dir, part);
+    bool is_gone = !content || file_remove(dir, parts[part].earlier_file);
+    json_decref(content);
+    return is_gone ||
+           fault_set(fault, "%.200s/%s cannot be removed", dir, parts[part].earlier_file);
+}
+
+bool record_save_part(const char *dir, enum record_part part, json_t *value, struct fault *fault)
+{
+    json_t *file;
+    if (!read_object(dir, RECORD_FILE, &file, fault)) {
+        json_decref(value);
+        return false;
+    }
+    if (!json_is_object(file))
+        file = create_record(file != NULL);
+    if (value)
+        json_set(file, parts[part].key, value);
+    else
+        (void)json_object_del(file, parts[part].key);
+    if (!json_save(dir, RECORD_FILE, file, fault))
+        return fault_within(fault, RECORD_FILE);
+    return remove_earlier_file(dir, part, fault);
+}

@@ -1,0 +1,32 @@
+/* The one file that has the record of the node (coord/HOST.md): owner.json in the agent's folder.
+ *
+ *     {"version":1,"owner":{...},"trial":{...},"height":{...},"agreed":{...}}
+ *
+ * Earlier releases have kept the last three parts as trial.json, height.json and agreed.json. Such a
+ * file stands in for its part, and is removed when that part is next saved. */
+#ifndef STAGGER_NODE_STATE_RECORD_FILE_H
+#define STAGGER_NODE_STATE_RECORD_FILE_H
+
+#include <jansson.h>
+
+#include "proto/base/fault.h"
+
+#define RECORD_FILE "owner.json"
+
+enum record_part {
+    RECORD_OWNER,  /* requests, eras, maintenance: state/record.c */
+    RECORD_TRIAL,  /* the version on trial: guard/trial_file.c */
+    RECORD_HEIGHT, /* the switch at a height: upgrade/switch_record.h */
+    RECORD_AGREED, /* the halt height, as wanted and as loaded: upgrade/agreed_record.h */
+    RECORD_PART_COUNT,
+};
+
+/* Returns the part, which the caller frees: NULL if there is none, JSON false if it is damaged or
+ * cannot be read. */
+json_t *record_load_part(const char *dir, enum record_part part);
+
+/* Replaces the part durably, or removes it if `value` is NULL. Takes ownership of `value`. */
+MUST_CHECK bool record_save_part(const char *dir, enum record_part part, json_t *value,
+                                 struct fault *fault);
+
+#endif

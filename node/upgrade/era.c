@@ -1,0 +1,80 @@
+/* Watches which version follows the chain in which era, for the rules of coord/era.h. */
+#include <string.h>
+
+#include "node/base/disk.h"
+#include "node/home/halt_settings.h"
+#include "node/upgrade/internal.h"
+#include "proto/base/text.h"
+
+#define PAST_BLOCKS 2 /* after an upgrade's own, of which the old version can have one */
+
+/* Returns a number that stands for this version, or 0. It covers the file if cosmovisor's folders
+ * have one. Elsewhere a word without a digit, such as "latest", names no particular version. */
+static uint64_t fingerprint_version(const struct agent *agent, const char *version)
+{
+    struct cosmovisor tree;
+    char path[COSMOVISOR_PATH_MAX];
+    if (!*version)
+        return 0;
+    if (runtime_traits(agent->runtime)->uses_tree &&
+        cosmovisor_find(&tree, agent->settings, NULL) &&
+        cosmovisor_binary(&tree, version, path, NULL))
+        return disk_fingerprint_file(path);
+    return strpbrk(version, "0123456789") ? text_hash(version) : 0;
+}
+
+/* The operator's commands do not tell what they have installed, so the trial's name has to do. */
+static uint64_t fingerprint_running_version(const struct agent *agent)
+{
+    const struct trial_record *trial = &agent->guard.trial.record;
+    const char *version = runtime_version(agent->runtime);
+    if (!*version && trial->stage == TRIAL_INSTALLED && !trial->has_switched)
+        version = trial->version;
+    return fingerprint_version(agent, version);
+}
+
+bool era_has_node_entered(const struct agent *agent)
+{
+    const struct feed_own *own = agent_get_own_node(agent);
+    const struct height proven = height_before(own->latest, PAST_BLOCKS);
+    uint64_t era = agent->owner.requests.era;
+    if (!agent_is_ready(agent) || !own->answers || agent->node.step != STEP_NONE ||
+        own->seen_ms < agent->queries.node_started_ms || proven.n == 0)
+        return false;
+    if (!agent->upgrade->timed)
+        return proven.n > era;
+    const struct view_pulse *pulse = view_pulse(agent_view(agent), proven);
+    return pulse && (uint64_t)pulse->time.ms / 1000 >= era;
+}
+
+void era_follow_node(struct agent *agent)
+{
+    struct owner_record *owner = &agent->owner;
+    const struct query_plan *plan = plan_find_latest(agent);
+    int64_t rose_ms = agent->guard.progress.rose_ms;
+    if (!agent->runtime || agent_is_upgrading(agent))
+        return;
+    if (plan_is_past(agent, plan))
+        requests_enter_era(&owner->requests, (uint64_t)plan->upgrade_time_s);
+    if (rose_ms <= agent->upgrade->era_seen_ms || rose_ms < agent->queries.node_started_ms ||
+        !era_has_node_entered(agent))
+        return;
+    agent->upgrade->era_seen_ms = rose_ms;
+    owner->requests.has_changed |=
+        era_note_version(&owner->versions, fingerprint_running_version(agent), owner->requests.era);
+}
+
+bool era_has_running_version(const struct agent *agent)
+{
+    return era_has_version(&agent->owner.versions, fingerprint_running_version(agent),
+                           agent->owner.requests.era);
+}
+
+bool era_rules_out_version(const struct agent *agent, const char *version)
+{
+    uint64_t era = agent->owner.requests.era, height = agent->guard.progress.height;
+    bool has_returned = !agent->upgrade->timed && ((height > 0 && height < era) ||
+                                                   halt_settings_skip_height(agent->settings, era));
+    return !has_returned &&
+           era_has_ended_for(&agent->owner.versions, fingerprint_version(agent, version));
+}
