@@ -173,8 +173,8 @@ void version_copy_remove_for_trial(const struct cosmovisor *tree)
     char trial[COSMOVISOR_PATH_MAX], old[COSMOVISOR_PATH_MAX];
     snprintf(trial, sizeof trial, "%s/cosmovisor/" TREE_STORE "/" TRIAL_COPY, tree->home);
     snprintf(old, sizeof old, "%s/cosmovisor/" TREE_STORE "/" COPY_OLD, tree->home);
-    if (rename(trial, old) == 0) /* so that a part of it never looks like a copy */
-        version_copy_tidy(tree);
+    (void)rename(trial, old); /* so that a part of it never looks like a copy */
+    version_copy_tidy(tree);
 }
 
 void version_copy_tidy(const struct cosmovisor *tree)

@@ -207,13 +207,17 @@ struct agreed_sight agreed_node_get_sight(struct agent *agent, bool ours, bool i
                    (agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN) ||
                    (agent->runtime && silent_ms >= GONE_MS && !runtime_sees_node(agent->runtime));
     bool answers = has_answered && !is_down;
+    /* In a maintenance the operator can have stopped it, but hardly just as its next block was due. */
+    bool was_block_due = agent_is_in_maintenance(agent) &&
+                         4 * (watch->latest_ms - watch->first_ms) >= 3 * agent_pace_ms(agent);
     follow_log(agent, answers, is_starting);
     return (struct agreed_sight){.answers = answers,
                                  .stored = watch->stored,
                                  .applied = watch->applied,
                                  .rests_ms = watch->latest_ms - watch->first_ms,
                                  .is_down = is_down,
-                                 .has_just_exited = ours && silent_ms < JUST_NOW_MS,
+                                 .has_just_exited =
+                                     (ours || was_block_due) && silent_ms < JUST_NOW_MS,
                                  .silent_ms = silent_ms,
                                  .signed_to = is_down && home ? place_signed_height(home) : 0,
                                  .logged = watch->logged};

@@ -8,6 +8,7 @@
 #include "node/guard/guard.h"
 #include "node/home/halt_settings.h"
 #include "node/upgrade/agreed.h"
+#include "node/base/node_options.h"
 
 #define PROOF_BLOCKS                                                                               \
     2 /* what the program has made of the upgrade's own block is signed in the one after it */
@@ -173,6 +174,9 @@ void upgrade_trial_check(struct agent *agent)
     struct upgrade_trial *trial = &at_height->trial;
     if (trial->plan.height == 0)
         return;
+    bool has_succeeded = has_upgrade_succeeded(agent);
+    if (has_succeeded)
+        node_options_forget(); /* the flags of this very process count */
     if (halt_settings_skip_height(agent->settings, trial->plan.height)) {
         agent_say(
             agent, LEVEL_UNUSUAL,
@@ -183,7 +187,7 @@ void upgrade_trial_check(struct agent *agent)
         return;
     }
     const char *ignored = find_ignored_install(agent);
-    if (!ignored && has_upgrade_succeeded(agent)) {
+    if (!ignored && has_succeeded) {
         agent_say(agent, LEVEL_INFO, "upgrade %.60s has succeeded: %s", trial->plan.name,
                   describe_success(agent));
         end_trial(agent);

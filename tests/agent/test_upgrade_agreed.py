@@ -91,6 +91,26 @@ class Case(unittest.TestCase):
 
 
 class Crossing(Case):
+    def test_no_version_from_before_the_height_returns_unless_it_is_forced(self) -> None:
+        self.begin()
+        for patch in ("p1", "p2"):
+            self.world.program_of(0, patch).parent.mkdir(parents=True)
+            self.net.hand("program", str(self.world.program_of(0, patch)), "--software", OLD)
+            self.assertEqual(self.type(f"reboot --to {patch} --wait").returncode, 0)
+            self.net.wait_height(self.world.head() + 8)
+        self.prepare(self.world.head() + 50)
+        self.wait_state("gone")
+        self.net.wait_height(self.world.head() + 8)
+        self.assert_refused("reboot --to p1", "before the chain's latest upgrade.*--force")
+        self.assertEqual(self.type("reboot --to p1 --force").returncode, 0)
+
+    def test_what_would_go_unnoticed_is_said_beforehand(self) -> None:
+        self.begin("dcl", "-sdk-0.47")
+        settings = self.home / "config/config.toml"
+        settings.write_text('log_level = "state:info,*:error"\n' + settings.read_text())
+        self.assertIn("log_level", self.prepare(FAR).stdout)
+        self.assertIn("replaced the binary of the current version", self.type(f"upgrade prepare --name genesis --file {self.binary}").stdout)
+
     def test_0_50_10_reports_the_height_and_does_not_execute_its_block(self) -> None:
         self.begin()
         height = self.world.head() + 50

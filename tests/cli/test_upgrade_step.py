@@ -100,7 +100,7 @@ class Step(unittest.TestCase):
     def step(self, what: str, kind: int, attempt: int, signed: str, chain: str = "old-1",
              others: str = "") -> subprocess.CompletedProcess[str]:
         """Runs `upgrade step WHAT` for this kind of upgrade and attempt. `signed` is "height/round/step"."""
-        words = [STAGGER, "upgrade", "step", what, f"--process-home={self.home}", "--before=genesis", "--plan=ab12",
+        words = [STAGGER, "upgrade", "step", *what.split(), f"--process-home={self.home}", "--before=genesis", "--plan=ab12",
                  f"--program='{self.binary('genesis')}'", f"--next='{self.binary('upgrades/v2')}'", f"--kind={kind}", f"--last={LAST}", f"--attempt={attempt}", f"--chain={chain}",
                  f"--signed={signed}", "--time=1797784284"]
         return subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False,
@@ -158,6 +158,27 @@ class Step(unittest.TestCase):
         genesis = self.genesis()
         self.assertEqual(genesis["initial_height"], str(LAST + TRIAL + 2))
         self.assertEqual(genesis["app_state"]["bank"], {"coins": "17"})
+
+    def test_ruined_data_are_made_again(self) -> None:
+        self.done("make", SWITCH, 0, f"{LAST}/0/3")
+        self.done("install", SWITCH, 0, f"{LAST}/0/3")
+        (self.home / "data/state").write_text("spoilt")
+        (self.home / "data" / HELD).write_text(json.dumps({"height": str(LAST + 2), "round": 1, "step": 2}))
+        self.done("install --fresh", SWITCH, 0, f"{LAST}/0/3")
+        self.assertEqual(((self.home / "data/state").read_text(), self.signed()), ("17", (LAST + 2, 1, 2)))
+        for entry in (self.home / "data").iterdir():  # as unsafe-reset-all does
+            entry.unlink()
+        self.done("install", SWITCH, 0, f"{LAST}/0/3")
+        self.assertEqual([(self.home / data / "state").read_text() for data in ("data", "data-upgrade/halt")], ["17", "17"])
+
+    def test_a_genesis_that_links_to_a_different_disk(self) -> None:
+        original = Path(self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm"))) / "kira.json"
+        original.write_text(json.dumps(OLD))
+        (self.home / "config/genesis.json").unlink()
+        (self.home / "config/genesis.json").symlink_to(original)
+        self.done("make", FORK_ID, 0, "0/0/0", "new-1")
+        self.done("install", FORK_ID, 0, "0/0/0", "new-1")
+        self.assertEqual((self.genesis()["chain_id"], json.loads(original.read_text())), ("new-1", OLD))
 
     def test_data_that_end_early(self) -> None:
         """The genesis then comes from a node that runs it, and has the same digest however that node formats it."""

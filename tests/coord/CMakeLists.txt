@@ -24,6 +24,7 @@ stagger_test(test_member_table SOURCES test_member_table.c LIBS stagger_coord)
 stagger_test(test_alarm SOURCES test_alarm.c LIBS stagger_coord)
 stagger_test(test_owner SOURCES test_owner.c LIBS stagger_coord)
 stagger_test(test_era SOURCES test_era.c LIBS stagger_coord)
+stagger_test(test_upgrade_late SOURCES test_upgrade_late.c LIBS stagger_coord)
 stagger_test(test_request SOURCES test_request.c LIBS stagger_coord)
 stagger_test(test_boundary SOURCES test_boundary.c LIBS stagger_coord)
 if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # allocations are made to fail by wrapping them

@@ -103,7 +103,7 @@ class Commands(unittest.TestCase):
                 go.touch()
                 self.assertIn("ended reinit ok", tool.until("ended"))
                 self.assertIn("ended start ok started, and command.health reports", tool.step("start"))
-            self.assertEqual(world.called(), ["stop", "reinit"])
+            self.assertEqual(world.called(), ["stop", "reinit", "start"], "it can have more to start than the node")
 
     def test_a_node_that_starts_between_the_steps(self):
         """A hook or a supervisor has done that. One from before the installation has the old version."""
@@ -119,7 +119,7 @@ class Commands(unittest.TestCase):
                     self.assertIn("ended reinit ok", tool.step("reinit"))
                     fcntl.flock(lock, fcntl.LOCK_EX)
                     self.assertIn(said, tool.ask("step start", "ended", "progress it is not started"))
-                    self.assertEqual(world.called(), ["stop", "reinit"])
+                    self.assertEqual(world.called(), ["stop", "reinit", *(["start"] if before == "start" else [])])
 
     def test_a_program_that_holds_the_databases_only_delays_the_start(self):
         """Without an installation it is a stranger. After one it is taken for the node, until it exits."""
@@ -134,7 +134,7 @@ class Commands(unittest.TestCase):
                 with open(world.home / "data/state.db/LOCK", "w", encoding="ascii") as lock:
                     fcntl.flock(lock, fcntl.LOCK_EX)
                     tool.ask("step start", said)
-                    self.assertNotIn("start", world.called())
+                    self.assertEqual("start" in world.called(), "reinit" in steps)
                 self.assertIn("ended start ok", tool.until("ended"))
 
     def test_a_node_that_is_still_exiting_is_waited_for(self):

@@ -135,6 +135,17 @@ class Node:
                 self.handle_line(line)
             except OSError as error:
                 self.panic(error)
+        self.save_last_signature()
+
+    def has_own_state(self) -> bool:
+        return self.disks.state_file.read_text() == self.copied["priv_validator_state.json"]
+
+    def save_last_signature(self) -> None:
+        """It can have signed at the very instant of its end, and a real node saves its state before it sends a vote. A file that someone has
+        replaced since then stays."""
+        with contextlib.suppress(OSError):
+            if self.is_serving and self.has_own_state():
+                self.copy_file("priv_validator_state.json", self.disks.state_file)
 
     def handle_line(self, line: str) -> None:
         if line == "!term":
@@ -154,6 +165,8 @@ class Node:
             self.copy_output(line)
 
     def shut_down(self) -> None:
+        if is_alive(self.puppet.pid):
+            self.save_last_signature()
         self.puppet.tell("exit 0")
 
     def panic(self, error: Exception, quietly: bool = False) -> None:

@@ -1,7 +1,6 @@
 """Plays sekaid on one of several hosts. Beyond the node of a story with one host, it starts a chain from a genesis, exports its state, has
 peers, and can sign through a remote signer."""
 import asyncio
-import contextlib
 import dataclasses
 import json
 import re
@@ -165,21 +164,11 @@ class NetworkNode(Node):
     async def listen(self) -> None:
         await super().listen()
         if self.is_serving:
-            self.save_last_signature()
             self.peer.chain = ""
             self.seat.links.update()
 
-    def shut_down(self) -> None:
-        if self.is_serving and is_alive(self.puppet.pid):
-            self.save_last_signature()
-        super().shut_down()
-
-    def save_last_signature(self) -> None:
-        """It can have signed at the very instant of its end, and a real node saves its state before it sends a vote. A file that someone has
-        replaced since then stays."""
-        with contextlib.suppress(OSError):
-            if self.signer_states is not None or self.disks.state_file.read_text() == self.copied["priv_validator_state.json"]:
-                self.copy_file("priv_validator_state.json", self.disks.state_file)
+    def has_own_state(self) -> bool:
+        return self.signer_states is not None or super().has_own_state()
 
     def copy_file(self, name: str, to: Path) -> None:
         if name == "priv_validator_state.json" and self.signer_states is not None:
