@@ -205,12 +205,15 @@ static bool save_start_request(struct docker_inside *inside, json_t *how, struct
 }
 
 /* Erases the saved start command, once the container is seen to start the node itself. If the
- * container were slow to do so next time, the saved command would start a second node. */
+ * container were slow to do so next time, the saved command would start a second node. The binary's
+ * path stays, as no process shows it once the node has halted. */
 static void forget_start_request(struct docker_inside *inside)
 {
-    if (inside->given || inside->how == NULL)
+    if (inside->given || (inside->how == NULL && !inside->program_unsaved))
         return;
-    (void)!file_save(inside->folder, SAVED_FILE, "", 0, NULL);
+    json_t *kept =
+        json_pack("{s:s, s:o}", "container", inside->name, "program", json_text(inside->program));
+    inside->program_unsaved = !json_save(inside->folder, SAVED_FILE, kept, NULL);
     json_decref(inside->how);
     inside->how = NULL;
 }
@@ -368,9 +371,8 @@ static json_t *load_start_request(struct docker_inside *inside)
     if (!file_load(inside->folder, SAVED_FILE, text, sizeof text, &size, &missing, NULL))
         return NULL;
     json_t *kept = json_loadb(text, size, 0, NULL), *how = json_object_get(kept, "exec");
-    bool ours = strcmp(in_text(kept, "container"), inside->name) == 0 &&
-                json_array_size(json_object_get(how, "Cmd")) > 0;
-    how = ours ? json_incref(how) : NULL;
+    bool ours = strcmp(in_text(kept, "container"), inside->name) == 0;
+    how = ours && json_array_size(json_object_get(how, "Cmd")) > 0 ? json_incref(how) : NULL;
     (void)snprintf(inside->program, sizeof inside->program, "%.199s",
                    ours ? in_text(kept, "program") : "");
     json_decref(kept);
