@@ -12,6 +12,7 @@ SCRIPTS = {
     "fleet_fork_docker": "tests.fleet.fork --driver docker",
     "fleet_fork_lacking": "tests.fleet.fork --lacking",
     "fleet_fork_late": "tests.fleet.fork --late",
+    "fleet_fork_mixed": "tests.fleet.fork_mixed",
     "fleet_fork_off": "tests.fleet.fork --off",
     "fleet_fork_systemd": "tests.fleet.fork --driver systemd",
     "fleet_fork_unfetched": "tests.fleet.fork --unfetched",
