@@ -92,6 +92,12 @@ static bool spans_trial(const struct group_watch *group, const struct group_memb
     return instant_since(member->look.asked, since) >= group->terms.trial_ms;
 }
 
+static void note_first_fall(struct group_member *member)
+{
+    member->went_down = member->look.answered;
+    member->version_before = member->version;
+}
+
 /* Takes note of a member that goes down again before it is steady. Only a closed port counts, as a
  * node that is starting can be slow to answer. */
 static void track_falls(struct group_member *member)
@@ -99,6 +105,8 @@ static void track_falls(struct group_member *member)
     if (member->health == GROUP_CLOSED && member->was_open) {
         if (member->fell.ms != 0)
             member->relapse = (struct group_relapse){member->fell, member->doubted};
+        else
+            note_first_fall(member);
         member->fell = member->look.answered;
     }
     if (member->doubted.ms == INSTANT_NEVER.ms)
@@ -112,6 +120,8 @@ void group_see_member(struct group_watch *group, uint32_t index, const struct gr
     assert(index < group->terms.count || index == GROUP_OWN);
     struct group_member *member = &group->members[index];
     enum group_health health = judge_health(group, look);
+    if (health == GROUP_IN_SYNC && member->is_cut)
+        health = GROUP_BEHIND;
     bool is_unwatched = instant_since(look->answered, member->look.asked) > group->terms.gap_ms;
     bool may_have_restarted = is_unwatched || look->is_new_node;
     bool is_in_sync = health == GROUP_IN_SYNC, was_in_sync = member->health == GROUP_IN_SYNC;
@@ -128,7 +138,33 @@ void group_see_member(struct group_watch *group, uint32_t index, const struct gr
     track_falls(member);
 }
 
+/* A validator that has only just started has not dialled its peers yet, and shows nothing. */
+void group_see_links(struct group_watch *group)
+{
+    uint32_t lost = 0;
+    for (uint32_t i = 0; i < group->terms.count; i++) {
+        struct group_member *validator = &group->members[i];
+        if (!validator->is_validator || validator->peers_asked.ms == 0 || !has_answered(validator))
+            continue;
+        validator->had_peers |= validator->peers;
+        if (validator->health == GROUP_IN_SYNC &&
+            instant_since(validator->peers_asked, validator->answers_since) >=
+                group->terms.proof_ms)
+            lost |= validator->had_peers & ~validator->peers;
+    }
+    for (uint32_t i = 0; i < group->terms.count; i++)
+        group->members[i].is_cut = !group->members[i].is_validator && (lost >> i & 1);
+}
+
 /* --- what follows for one member --- */
+
+bool group_has_returned_unchanged(const struct group_watch *group, uint32_t index,
+                                  struct instant since)
+{
+    const struct group_member *member = &group->members[index];
+    return index != group->self && member->went_down.ms > since.ms && has_answered(member) &&
+           member->version != 0 && member->version == member->version_before;
+}
 
 static bool is_recent(const struct group_watch *group, const struct group_member *member,
                       struct instant now)
@@ -275,6 +311,17 @@ static bool find_relapse(const struct group_watch *group, const struct group_req
     return false;
 }
 
+/* A version that never opens its RPC leaves no other trace. */
+static bool find_unchanged(const struct group_watch *group, const struct group_request *request,
+                           struct group_answer *answer)
+{
+    for (uint32_t i = 0; request->installs && i < group->terms.count; i++)
+        if (group->members[i].lacks_target &&
+            group_has_returned_unchanged(group, i, request->repeated))
+            return name_obstacle(answer, GROUP_WAIT_UNCHANGED, i);
+    return false;
+}
+
 static bool name_member_on_trial(const struct group_watch *group,
                                  const struct group_request *request, uint32_t member,
                                  struct group_answer *answer)
@@ -373,19 +420,47 @@ int64_t group_measure_wait_ms(const struct group_watch *group, struct instant cl
     return age_ms < group->terms.window_ms ? 0 : measure_rotation_ms(group) - age_ms;
 }
 
+/* Returns since when all members of the set have been steady, or `since` if that is later. */
+static struct instant find_quiet_since(const struct group_watch *group, uint32_t set,
+                                       struct instant since)
+{
+    for (uint32_t i = 0; i < group->terms.count; i++) {
+        struct instant steady = instant_after(group->members[i].since, group->terms.trial_ms);
+        if ((set & get_bit(i)) && steady.ms > since.ms)
+            since = steady;
+    }
+    return since;
+}
+
+/* Finds a sentry that might still try the version before this validator: it has not restarted since
+ * the request, and no whole slot of its own has passed in which it could have. */
+static bool find_sentry_to_go_first(const struct group_watch *group,
+                                    const struct group_request *request,
+                                    const struct census *census, struct group_answer *answer)
+{
+    if (!request->installs || !request->keeps_order || census->is_sentry)
+        return false;
+    int64_t slot_ms = group->terms.slot_ms, rotation_ms = measure_rotation_ms(group);
+    struct instant quiet =
+        find_quiet_since(group, census->awaited | get_bit(group->self), request->repeated);
+    for (uint32_t i = 0; i < group->terms.count; i++) {
+        int64_t ended_ms = (request->clock.ms + rotation_ms - (i + 1) * slot_ms) % rotation_ms;
+        bool has_let_pass = instant_since(request->now, quiet) >= ended_ms + slot_ms;
+        if ((census->awaited & ~census->validators & get_bit(i)) && !has_let_pass &&
+            group->members[i].went_down.ms <= request->repeated.ms)
+            return name_obstacle(answer, GROUP_WAIT_SENTRY, i);
+    }
+    return false;
+}
+
 /* Returns whether the group's only validator can use a permit of the chain outside of its slot. No
  * one counts on it; and all others have let a slot pass, so none of them is waiting. */
 static bool has_right_of_way(const struct group_watch *group, const struct group_request *request,
                              const struct census *census)
 {
-    struct instant quiet = request->since;
     if (!request->needs_permit || census->validators != 0)
         return false;
-    for (uint32_t i = 0; i < group->terms.count; i++) {
-        struct instant steady = instant_after(group->members[i].since, group->terms.trial_ms);
-        if ((census->awaited & get_bit(i)) && steady.ms > quiet.ms)
-            quiet = steady;
-    }
+    struct instant quiet = find_quiet_since(group, census->awaited, request->since);
     return instant_since(request->now, quiet) >= measure_rotation_ms(group);
 }
 
@@ -423,14 +498,23 @@ static struct group_answer decide_for_member(const struct group_watch *group,
         return answer;
     }
     if (find_odd_clock(group, request, &answer) || find_relapse(group, request, &answer) ||
-        find_too_few(group, request, &census, &answer) ||
+        find_unchanged(group, request, &answer) || find_too_few(group, request, &census, &answer) ||
         find_member_in_turn(group, request, &census, &answer) ||
-        find_missing_link(group, &census, &oldest, &answer))
+        find_missing_link(group, &census, &oldest, &answer) ||
+        find_sentry_to_go_first(group, request, &census, &answer))
         return answer;
     answer.reason = judge_moment(group, request, &census, oldest);
     if (answer.reason == GROUP_WAIT_SLOT)
         answer.wait_ms = group_measure_wait_ms(group, request->clock);
     return answer;
+}
+
+/* Returns whether a version was asked for while the node was still healthy, so not as its cure. */
+static bool predates_ailment(const struct group_watch *group, const struct group_request *request)
+{
+    struct instant began = request->is_mute ? request->mute_since : group->members[GROUP_OWN].since;
+    return request->installs && request->keeps_order &&
+           instant_since(began, request->repeated) > group->terms.gap_ms;
 }
 
 struct group_answer group_decide(const struct group_watch *group,
@@ -440,7 +524,7 @@ struct group_answer group_decide(const struct group_watch *group,
     if (request->is_for_halt)
         answer.reason = GROUP_GO_UPGRADE;
     else if (request->is_mute || is_proven_unhealthy(group, request))
-        answer.reason = GROUP_GO_UNHEALTHY;
+        answer.reason = predates_ailment(group, request) ? GROUP_WAIT_HEALTH : GROUP_GO_UNHEALTHY;
     else if (group->twin != GROUP_NOBODY)
         (void)name_obstacle(&answer, GROUP_LISTED_TWICE, group->twin);
     else if (group->self == GROUP_NOBODY)

@@ -64,6 +64,8 @@ struct group_member {
     bool is_identified;         /* its node id is known, so it is found among peers */
     uint32_t peers;             /* the members to which it is connected, one bit each */
     struct instant peers_asked; /* 0: they are not known */
+    uint64_t version;           /* stands for the one that it reports; 0: not known */
+    bool lacks_target; /* that is known to differ from the version that is to be installed */
     /* group_see_member() sets these. */
     struct group_look look;
     enum group_health health;
@@ -73,6 +75,11 @@ struct group_member {
     struct instant fell;          /* its port last closed, if it has not been steady since; 0: no */
     struct group_relapse relapse; /* the latest */
     bool was_open;                /* it has answered since its port was last closed */
+    struct instant went_down;     /* its port first closed since it was steady; 0: never */
+    uint64_t version_before;      /* that */
+    /* group_see_links() sets these. */
+    uint32_t had_peers; /* of a validator, at any time */
+    bool is_cut;        /* a sentry that such a validator has lost */
 };
 
 struct group_watch {
@@ -94,6 +101,14 @@ void group_see_chain(struct group_watch *group, struct height known, struct inst
 /* Takes in a look at a member, or at GROUP_OWN. */
 void group_see_member(struct group_watch *group, uint32_t member, const struct group_look *look);
 
+/* Finds the sentries that have lost their link to a validator, from the members' `peers`. The next
+ * looks take them for not in sync. */
+void group_see_links(struct group_watch *group);
+
+/* Returns whether the member has gone down since `since`, and reports the version that it had. */
+bool group_has_returned_unchanged(const struct group_watch *group, uint32_t member,
+                                  struct instant since);
+
 /* What is asked of this node. */
 struct group_request {
     struct instant now, clock;
@@ -106,6 +121,10 @@ struct group_request {
     bool needs_permit;           /* of the open draw, in the moment of the stop */
     bool is_mute;                /* it alone signs for a validator in the set, and does not */
     bool is_for_halt;            /* the chain has halted for an upgrade, and this is part of it */
+    /* The turn has not begun, and the version has to come in order: to sentries first, and to an
+     * unhealthy node only if it was asked for since. Earlier releases keep no order. */
+    bool keeps_order;
+    struct instant mute_since;
 };
 
 enum group_reason {
@@ -128,6 +147,10 @@ enum group_reason {
     GROUP_TOO_SMALL, /* fewer than `keep` members can ever count for this node */
     GROUP_NOT_LISTED,
     GROUP_LISTED_TWICE,
+    /* The order of versions is. */
+    GROUP_WAIT_SENTRY,    /* it has not had a slot in which to try the version */
+    GROUP_WAIT_UNCHANGED, /* it went down, and has returned with the version that it had */
+    GROUP_WAIT_HEALTH,    /* this node has become unhealthy since the request */
     GROUP_REASON_COUNT,
 };
 

@@ -313,6 +313,7 @@ add_library(stagger_node STATIC
     guard/trial.c
     guard/trial_file.c
     guard/running.c
+    guard/version_name.c
     guard/witness.c
     home/binary_check.c
     home/config_edit.c
@@ -358,6 +359,7 @@ add_library(stagger_node STATIC
     rpc/refusal.c
     rpc/reply_block.c
     rpc/reply_consensus.c
+    rpc/reply_peers.c
     rpc/reply_set.c
     rpc/reply_tx.c
     rpc/rpc.c

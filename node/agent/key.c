@@ -45,7 +45,8 @@ bool agent_is_key_release(const struct agent *agent, const struct agent_request 
 json_t *agent_refuse_key_release(const struct agent *agent, const struct agent_request *request)
 {
     const struct key_sight sight = guard_get_key_sight(agent);
-    enum key_release release = key_judge_release(&sight, request->force);
+    /* Next to a version, --force is meant for that, and must not let a second host sign. */
+    enum key_release release = key_judge_release(&sight, request->force && !*request->target);
     if (release == KEY_RELEASED)
         return NULL;
     return json_refusal(COMMAND_REFUSED, "signs-elsewhere", "the node is not started: %s",

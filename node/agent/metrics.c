@@ -27,10 +27,24 @@ static void write_seconds_gauge(struct metrics *metrics, const char *name, const
 
 /* --- the network --- */
 
+/* Converts an amount of the draw into live validators of average power, rounded up. So fewer validators
+ * are live than the floor has exactly if too little power is. */
+static int64_t convert_to_validators(const struct draw *draw, const struct view_pulse *pulse,
+                                     int64_t amount)
+{
+    if (!draw->by_power)
+        return amount;
+    if (pulse->live_weight <= 0)
+        return amount > 0 ? pulse->members : 0;
+    long double share = (long double)amount / (long double)pulse->live_weight * pulse->live;
+    return (int64_t)share + (share > (long double)(int64_t)share);
+}
+
 /* Writes the gauges of the current draw of permits: how many validators must stay live (floor), how
  * many more cover sudden failures (reserve), how many may leave (budget), and how many are overdue
- * or in the queue. Where powers differ, the first three are voting power, and are named so. */
-static void write_draw_metrics(struct metrics *metrics, const struct draw *draw)
+ * or in the queue. Where powers differ, the first three are also given as voting power. */
+static void write_draw_metrics(struct metrics *metrics, const struct draw *draw,
+                               const struct view_pulse *pulse)
 {
     if (draw->by_power) {
         metrics_write_gauge(metrics, "stagger_floor_power", "Voting power that must stay live.",
@@ -40,15 +54,16 @@ static void write_draw_metrics(struct metrics *metrics, const struct draw *draw)
                             draw->reserve);
         metrics_write_gauge(metrics, "stagger_budget_power",
                             "Voting power that may leave after the latest boundary.", draw->budget);
-    } else {
-        metrics_write_gauge(metrics, "stagger_floor_validators", "How many must stay live.",
-                            draw->floor);
-        metrics_write_gauge(metrics, "stagger_reserve_validators",
-                            "How many sudden failures the floor must survive in addition.",
-                            draw->reserve);
-        metrics_write_gauge(metrics, "stagger_budget_validators",
-                            "How many may leave after the latest boundary.", draw->budget);
     }
+    metrics_write_gauge(metrics, "stagger_floor_validators",
+                        "How many of average power must stay live.",
+                        convert_to_validators(draw, pulse, draw->floor));
+    metrics_write_gauge(metrics, "stagger_reserve_validators",
+                        "How many sudden failures the floor must survive in addition.",
+                        convert_to_validators(draw, pulse, draw->reserve));
+    metrics_write_gauge(metrics, "stagger_budget_validators",
+                        "How many may leave after the latest boundary.",
+                        convert_to_validators(draw, pulse, draw->budget));
     metrics_write_gauge(metrics, "stagger_overdue_validators",
                         "Paused for a turn, and not back in time.", draw->overdue);
     metrics_write_gauge(metrics, "stagger_waiting_validators",
@@ -89,7 +104,7 @@ static void write_network_metrics(struct metrics *metrics, const struct agent *a
         metrics_write_gauge(metrics, "stagger_live_power",
                             "Their voting power, where powers differ.", pulse->live_weight);
     if (agent_draw(agent))
-        write_draw_metrics(metrics, agent_draw(agent));
+        write_draw_metrics(metrics, agent_draw(agent), pulse);
     write_absence_metrics(metrics, agent->feed);
     agent_open_draw_write_metrics(agent, metrics);
 }

@@ -303,6 +303,7 @@ static json_t *check_reboot(struct agent *agent, struct control_client *client,
     desk->check_own = client == NULL;
     desk->checking = client;
     desk->reboot = *request;
+    guard_forget_version_name(agent);
     runtime_check(agent->runtime, request->target, on_checked);
     return NULL;
 }

@@ -373,5 +373,6 @@ json_t *agent_status(const struct agent *agent)
     json_set(object, "group", group_build_json(agent));
     json_set(object, ROLLCALL_KEY, report ? json_incref(report) : json_null());
     set_concerns(agent, &stand.why, object);
+    proposals_add_json(agent_facts(agent)->proposals, object);
     return object;
 }

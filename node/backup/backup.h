@@ -40,6 +40,7 @@ enum backup_sacrifice {
 
 struct backup {
     struct cosmovisor tree;
+    bool is_copied_home; /* the backups in it are listed, though they were made for the original */
     char data[COSMOVISOR_PATH_MAX];   /* without links */
     char folder[COSMOVISOR_PATH_MAX]; /* of the backups */
     /* data/ cannot be renamed: it is a mount point, a subvolume, or its parent is another user's */

@@ -254,7 +254,8 @@ bool backup_names_find(const struct backup *backup, const char *path,
         return fault_set(fault, "%.250s: %s", path, strerror(errno));
     for (const char *name; (name = disk_next(folder)) != NULL;) {
         if (strlen(name) >= BACKUP_NAME_MAX || !wanted(name) ||
-            backup_belongs_to_other_node(backup, dirfd(folder), name))
+            (backup_belongs_to_other_node(backup, dirfd(folder), name) &&
+             !(backup->is_copied_home && disk_same(path, backup->tree.home))))
             continue;
         if (*count == room) {
             room = room ? room * 2 : 16;

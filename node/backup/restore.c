@@ -258,6 +258,14 @@ static bool plan_version(struct restore_plan *plan, struct fault *fault)
 
 /* --- the whole restore --- */
 
+/* Returns whether the backup lies in this node's own home, as it does in a copy of a whole home. */
+static bool is_in_own_home(const struct restore_plan *plan)
+{
+    char parent[COSMOVISOR_PATH_MAX];
+    snprintf(parent, sizeof parent, "%.4000s/..", plan->source);
+    return disk_same(parent, plan->backup->tree.home);
+}
+
 /* Sets plan->source to the requested backup, checks that this node can restore it, and records the
  * version with which it was made. A different node's backup needs --force. */
 static bool select_backup(struct restore_plan *plan, struct fault *fault)
@@ -279,7 +287,7 @@ static bool select_backup(struct restore_plan *plan, struct fault *fault)
         return false;
     plan->is_marked = marked_read(AT_FDCWD, plan->source, &mark);
     plan->is_foreign = backup_belongs_to_other_node(backup, AT_FDCWD, plan->source);
-    if (plan->is_foreign && !request->is_forced)
+    if (plan->is_foreign && !request->is_forced && !is_in_own_home(plan))
         return fault_set(fault,
                          "%s is a backup of a different node, whose data are %.150s; --force "
                          "restores it all the same",

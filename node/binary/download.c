@@ -273,6 +273,11 @@ static bool copy_local_file(struct transfer *transfer, const char *path, struct 
 
 /* --- entry points --- */
 
+static bool is_checksum_enough(const struct fetch *fetch, const struct plan_info_source *source)
+{
+    return plan_info_is_checksum_strong(source) || (*source->kind && fetch->is_operators_choice);
+}
+
 /* Checks that the source has a strong checksum or uses https, and has a checksum if the operator
  * requires one. */
 static bool check_source_trusted(const struct fetch *fetch, const struct plan_info_source *source,
@@ -282,7 +287,7 @@ static bool check_source_trusted(const struct fetch *fetch, const struct plan_in
         return fault_set(
             fault,
             "the plan has no checksum for it, and DAEMON_DOWNLOAD_MUST_HAVE_CHECKSUM requires one");
-    if (plan_info_is_checksum_strong(source) || strncasecmp(source->url, "https://", 8) == 0)
+    if (is_checksum_enough(fetch, source) || strncasecmp(source->url, "https://", 8) == 0)
         return true;
     if (*source->kind)
         return fault_set(fault,
@@ -300,13 +305,13 @@ bool download_file(const struct fetch *fetch, const struct plan_info_source *fro
     bool local = !strstr(source.url, "://");
     if (!download_listed_checksum(fetch, &source, fault))
         return false;
-    bool good = (local || check_source_trusted(fetch, &source, fault)) &&
-                begin_checksum(&transfer, source.kind, fault) &&
-                (local ? copy_local_file(&transfer, source.url, fault)
-                       : download_url(&transfer, source.url, plan_info_is_checksum_strong(&source),
-                                      fault)) &&
-                verify_checksum(&transfer, source.checksum, fault) &&
-                (fsync(fd) == 0 || disk_fault("it cannot be stored", fault));
+    bool good =
+        (local || check_source_trusted(fetch, &source, fault)) &&
+        begin_checksum(&transfer, source.kind, fault) &&
+        (local ? copy_local_file(&transfer, source.url, fault)
+               : download_url(&transfer, source.url, is_checksum_enough(fetch, &source), fault)) &&
+        verify_checksum(&transfer, source.checksum, fault) &&
+        (fsync(fd) == 0 || disk_fault("it cannot be stored", fault));
     EVP_MD_CTX_free(transfer.hash);
     return good || fault_within(fault, plan_info_redact_url(source.url).text);
 }

@@ -46,6 +46,7 @@ struct fetch {
     const char *build;     /* how sources are built; NULL: not at all */
     const char *ca_file;
     bool must_have_checksum;
+    bool is_operators_choice;      /* the file or its checksum, so md5 and sha1 are enough */
     void (*say)(const char *line); /* reports progress */
 };
 

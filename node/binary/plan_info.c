@@ -1,4 +1,7 @@
 /* Parses the `info` of an upgrade plan, and the addresses and checksums in it (plan_info.h). */
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* strcasestr */
+#endif
 #include "node/binary/plan_info.h"
 
 #include <jansson.h>
@@ -197,6 +200,31 @@ static const json_t *get_member_ignoring_case(const json_t *object, const char *
     return NULL;
 }
 
+/* Parses an address without the blanks around it. */
+static bool parse_trimmed_address(const char *text, struct plan_info_source *source,
+                                  struct fault *fault)
+{
+    char address[PLAN_INFO_URL_MAX + 1];
+    snprintf(address, sizeof address, "%s", text + strspn(text, BLANKS));
+    for (size_t end = strlen(address); end > 0 && strchr(BLANKS, address[end - 1]); end--)
+        address[end - 1] = '\0';
+    return plan_info_parse_address(address, source, fault);
+}
+
+/* Says why an info that is neither JSON nor a URL gives no binary. cosmovisor finds none there either. */
+static void explain_plain_text(const char *info, struct fault *fault)
+{
+    const char *inner = info + strspn(info, BLANKS "\"'`<");
+    if (strchr(info, '{') && strcasestr(info, "binaries"))
+        (void)fault_set(
+            fault,
+            "it is not JSON: quotes, a Markdown fence or other text surround its list of binaries");
+    else if (inner > info && strncasecmp(inner, "http", 4) == 0)
+        (void)fault_set(fault, "it is not a URL: quotes or a Markdown fence surround it");
+    else
+        (void)fault_set(fault, "it has no binary");
+}
+
 /* Takes the address for `platform`, or else for "any", from the object's "binaries". */
 static enum plan_info_kind read_binaries_object(const json_t *object, const char *platform,
                                                 struct plan_info_source *source,
@@ -214,21 +242,20 @@ static enum plan_info_kind read_binaries_object(const json_t *object, const char
         (void)fault_set(fault, "its \"binaries\" have neither %s nor any", platform);
         return PLAN_INFO_INVALID;
     }
-    return plan_info_parse_address(json_string_value(address), source, fault) ? PLAN_INFO_BINARY
-                                                                              : PLAN_INFO_INVALID;
+    return parse_trimmed_address(json_string_value(address), source, fault) ? PLAN_INFO_BINARY
+                                                                            : PLAN_INFO_INVALID;
 }
 
 enum plan_info_kind plan_info_find_binary(const char *info, const char *platform,
                                           struct plan_info_source *source, struct fault *fault)
 {
-    char address[PLAN_INFO_URL_MAX + 1];
     json_error_t error;
     (void)fault_set(fault, "it is longer than %d bytes, which is more than is read",
                     QUERY_INFO_MAX - 1);
     if (text_is_cut(info, QUERY_INFO_MAX))
         return PLAN_INFO_INVALID;
     info += strspn(info, BLANKS);
-    (void)fault_set(fault, "it has no binary");
+    explain_plain_text(*info == '{' ? "" : info, fault);
     if (*info == '{') {
         json_t *object = json_loads(info, 0, &error);
         enum plan_info_kind kind = PLAN_INFO_INVALID;
@@ -243,6 +270,5 @@ enum plan_info_kind plan_info_find_binary(const char *info, const char *platform
     bool sentence = info[size + strspn(info + size, BLANKS)] != '\0'; /* it may begin with a URL */
     if (sentence || (strncasecmp(info, "http://", 7) != 0 && strncasecmp(info, "https://", 8) != 0))
         return PLAN_INFO_NONE;
-    snprintf(address, sizeof address, "%.*s", (int)size, info);
-    return plan_info_parse_address(address, source, fault) ? PLAN_INFO_INDIRECT : PLAN_INFO_INVALID;
+    return parse_trimmed_address(info, source, fault) ? PLAN_INFO_INDIRECT : PLAN_INFO_INVALID;
 }

@@ -557,6 +557,11 @@ const char *ready_get_text(const struct ready *ready)
     return ready ? ready->text : "";
 }
 
+const char *ready_get_version(const struct ready *ready)
+{
+    return ready_get_state(ready) == READY_OK ? ready->version : "";
+}
+
 const uint8_t *ready_get_digest(const struct ready *ready)
 {
     return ready_get_state(ready) == READY_OK && !ready->config.driver_command ? ready->digest

@@ -85,6 +85,8 @@ enum ready_state ready_get_state(const struct ready *ready);
 const char *ready_state_name(enum ready_state state); /* "absent", for JSON */
 const char *ready_get_text(
     const struct ready *ready); /* a sentence with what to do; "" for nothing */
+/* Returns what the binary's command `version` has printed, or "" unless it is ready. */
+const char *ready_get_version(const struct ready *ready);
 /* Returns the binary's SHA-256, or NULL if it is not ready or is not a file. */
 const uint8_t *ready_get_digest(const struct ready *ready);
 

@@ -7,8 +7,11 @@
 
 #include "node/chain/internal.h"
 
-#define PAGE_LIMIT 50
-#define PAGES_MAX 200
+#define PAGE_LIMIT 20
+#define PAGE_LIMIT_MIN 2 /* it takes two proposals to see their order */
+#define PAGES_MAX 500
+#define FINISHED_MAX 100
+#define OPEN_MAX_S (INT64_C(60) * 86400) /* longer than a deposit and a voting period together */
 #define CODE_UNKNOWN_PATH 6
 #define STRETCHES 3 /* of blocks, whose median pace counts: one can hold an outage */
 #define STRETCH_BLOCKS 1000
@@ -42,20 +45,15 @@ void ask_proposals_destroy(struct ask *ask)
     ask->proposals = NULL;
 }
 
-/* Ends the topic. What was found becomes the chain's fact, unless there is `trouble`. */
-static void finish_topic(struct ask *ask, const struct fault *trouble)
+/* Ends the topic. What was found becomes the chain's fact. */
+static void finish_topic(struct ask *ask)
 {
     struct chain_facts *facts = &ask->job.chain->facts;
-    if (!facts->proposals)
-        facts->proposals = calloc(1, sizeof *facts->proposals);
+    proposals_destroy(&facts->proposals);
+    facts->proposals = malloc(sizeof *facts->proposals);
     assert(facts->proposals);
-    if (trouble) {
-        snprintf(facts->proposals->trouble, FAULT_MAX, "%s", trouble->text);
-    } else {
-        free(facts->proposals->list);
-        *facts->proposals = ask->proposals->found;
-        ask->proposals->found.list = NULL;
-    }
+    *facts->proposals = ask->proposals->found;
+    ask->proposals->found.list = NULL;
     ask_proposals_destroy(ask);
     ask_end(ask, CHAIN_PROPOSALS, NULL);
 }
@@ -74,7 +72,7 @@ static void finish_with_pace(struct ask *ask)
     qsort(reading->paces_us, reading->pace_count, sizeof *reading->paces_us, compare_paces);
     if (reading->pace_count > 0)
         reading->found.block_us = reading->paces_us[(reading->pace_count - 1) / 2];
-    finish_topic(ask, NULL);
+    finish_topic(ask);
 }
 
 static void request_older_header(struct ask *ask);
@@ -120,10 +118,11 @@ static void measure_pace(struct ask *ask)
     int64_t blocks = (reading->found.height - first - 1) / STRETCHES;
     reading->stretch_blocks = blocks < STRETCH_BLOCKS ? blocks : STRETCH_BLOCKS;
     reading->later_ms = reading->found.time_ms;
-    if (blocks > 0 && (reading->found.count > 0 || ask->job.chain->facts.next.present))
+    if (blocks > 0 && (reading->found.count > 0 || reading->found.signal.height > 0 ||
+                       ask->job.chain->facts.next.present))
         request_older_header(ask);
     else
-        finish_topic(ask, NULL);
+        finish_topic(ask);
 }
 
 /* --- the pages --- */
@@ -147,6 +146,47 @@ static void on_proposal_found(void *owner, const struct query_proposal *proposal
     }
 }
 
+/* Returns whether the node lacks the query. The SDK gives its own failures the same code. */
+static bool is_path_unknown(const struct told *told)
+{
+    return !told->good && (told->unknown || (told->code == CODE_UNKNOWN_PATH &&
+                                             !strstr(told->fault.text, "code = Internal")));
+}
+
+/* Returns whether no further page can have an open proposal (P4). */
+static bool has_read_enough(const struct ask_proposals *reading)
+{
+    const struct query_proposals_page *page = &reading->page;
+    bool is_long_over =
+        page->finished_s > 0 && page->finished_s < reading->found.time_ms / 1000 - OPEN_MAX_S;
+    return page->key_size == 0 ||
+           (page->is_descending && (page->last <= reading->found.finished_to || is_long_over ||
+                                    page->finished_count >= FINISHED_MAX));
+}
+
+static void finish_pages(struct ask *ask)
+{
+    const struct query_proposals_page *page = &ask->proposals->page;
+    ask->proposals->found.newest = page->newest;
+    ask->proposals->found.finished_to =
+        page->oldest_open > 0 ? page->oldest_open - 1 : page->newest;
+    measure_pace(ask);
+}
+
+/* Ends the reading early. What is known of the proposals that it has not reached stays (P2). */
+static void abandon_pages(struct ask *ask, const char *trouble)
+{
+    const struct chain_proposals *before = ask->job.chain->facts.proposals;
+    struct ask_proposals *reading = ask->proposals;
+    snprintf(reading->found.trouble, FAULT_MAX, "%s", trouble);
+    for (uint32_t i = 0; before && i < before->count; i++)
+        if (!reading->page.is_descending || before->list[i].id < reading->page.last)
+            on_proposal_found(&reading->found, &before->list[i]);
+    if (reading->found.count == 0 && reading->found.signal.height == 0)
+        reading->found.height = 0; /* an empty list would read as an all-clear */
+    measure_pace(ask);
+}
+
 static void request_page(struct ask *ask);
 
 /* Reads a page and asks for the next. Proposals that store contracts have megabytes each, so a page
@@ -156,7 +196,7 @@ static void on_page_answered(struct job *job, uint32_t tag, struct told *told)
     struct ask *ask = (struct ask *)job;
     struct ask_proposals *reading = ask->proposals;
     struct query_proposals_page *page = &reading->page;
-    bool is_unknown = !told->good && (told->unknown || told->code == CODE_UNKNOWN_PATH);
+    bool is_unknown = is_path_unknown(told);
     bool is_read =
         told->good && query_proposals_read(told->value, told->size, page, on_proposal_found,
                                            &reading->found, &told->fault);
@@ -164,18 +204,22 @@ static void on_page_answered(struct job *job, uint32_t tag, struct told *told)
     if (is_unknown && page->gov == QUERY_GOV_V1) {
         page->gov = QUERY_GOV_V1BETA1;
         request_page(ask);
-    } else if (is_unknown || (is_read && page->key_size == 0)) {
+    } else if (is_unknown) {
+        snprintf(reading->found.trouble, FAULT_MAX,
+                 "the node has no x/gov, and other votes cannot be seen");
         measure_pace(ask);
+    } else if (is_read && has_read_enough(reading)) {
+        finish_pages(ask);
     } else if (is_read && ++reading->pages == PAGES_MAX) {
-        (void)fault_set(&told->fault, "proposals: the list has more than %d pages", PAGES_MAX);
-        finish_topic(ask, &told->fault);
+        abandon_pages(ask, "proposals: the list has too many pages");
     } else if (is_read) {
+        page->limit = page->limit > 1 ? PAGE_LIMIT : 1;
         request_page(ask);
     } else if (page->limit > 1) {
         page->limit = 1;
         request_page(ask);
     } else {
-        finish_topic(ask, &told->fault);
+        abandon_pages(ask, told->fault.text);
     }
 }
 
@@ -186,15 +230,42 @@ static void request_page(struct ask *ask)
     job_query(&ask->job, "proposals", &query, 0, ask->endpoint, on_page_answered, 0);
 }
 
+static void on_signal_answered(struct job *job, uint32_t tag, struct told *told)
+{
+    struct ask *ask = (struct ask *)job;
+    struct chain_proposals *found = &ask->proposals->found;
+    bool is_read =
+        told->good && query_signal_read(told->value, told->size, &found->signal, &told->fault);
+    (void)tag;
+    if (!is_read && !is_path_unknown(told))
+        snprintf(found->trouble, FAULT_MAX, "%s", told->fault.text);
+    request_page(ask);
+}
+
+/* Continues from the last reading, with a first page that is just long enough if nothing is new. */
+static void continue_reading(struct ask_proposals *reading, const struct chain_proposals *before)
+{
+    uint64_t open_count = before->newest - before->finished_to;
+    reading->found.signal = before->signal;
+    reading->found.newest = before->newest;
+    reading->found.finished_to = before->finished_to;
+    if (open_count < PAGE_LIMIT - PAGE_LIMIT_MIN)
+        reading->page.limit = (uint32_t)open_count + PAGE_LIMIT_MIN;
+}
+
 void ask_proposals_start(struct ask *ask)
 {
+    const struct chain *chain = ask->job.chain;
+    const struct query signal = {.path = chain->driver->signal_path};
     ask->proposals = malloc(sizeof *ask->proposals);
     assert(ask->proposals);
     *ask->proposals = (struct ask_proposals){.found = {.is_current = !ask->status.catching_up,
                                                        .height = ask->status.latest_height,
                                                        .time_ms = ask->status.latest_time_ms},
                                              .page = {.gov = QUERY_GOV_V1, .limit = PAGE_LIMIT}};
-    request_page(ask);
+    if (chain->facts.proposals)
+        continue_reading(ask->proposals, chain->facts.proposals);
+    job_query(&ask->job, "signalled upgrade", &signal, 0, ask->endpoint, on_signal_answered, 0);
 }
 
 /* --- reading them again --- */

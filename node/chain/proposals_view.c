@@ -13,10 +13,12 @@
 const struct query_proposal *proposals_find_successor(const struct chain_proposals *proposals,
                                                       const struct query_proposal *proposal)
 {
-    for (uint32_t i = proposals->count; i-- > 0 && proposals->list[i].id > proposal->id;)
-        if (!proposal->cancels && proposals->list[i].height == proposal->height)
-            return &proposals->list[i];
-    return NULL;
+    const struct query_proposal *last = NULL;
+    for (uint32_t i = 0; !proposal->cancels && i < proposals->count; i++)
+        if (proposals->list[i].height == proposal->height &&
+            (!last || proposals->list[i].voting_end_s >= last->voting_end_s))
+            last = &proposals->list[i];
+    return last && last->id != proposal->id ? last : NULL;
 }
 
 /* --- a height as a time --- */
@@ -75,7 +77,8 @@ static void describe_obstacle(const struct chain_facts *facts,
     if (proposal->height <= proposals->height)
         snprintf(text, size, "; that height has passed, so it cannot take effect");
     else if (successor)
-        snprintf(text, size, "; the later proposal %" PRIu64 " for the same height counts",
+        snprintf(text, size,
+                 "; the later proposal %" PRIu64 " for the same height counts if it passes",
                  successor->id);
     else if (next->present &&
              (next->height != proposal->height || strcmp(next->name, proposal->name) != 0))
@@ -112,6 +115,20 @@ const char *proposals_describe(const struct chain_facts *facts,
     return text;
 }
 
+const char *proposals_describe_signal(const struct chain_proposals *proposals,
+                                      char text[PROPOSALS_TEXT_MAX])
+{
+    char when[PROPOSALS_WHEN_MAX];
+    if (!proposals || proposals->signal.height == 0)
+        return NULL;
+    (void)proposals_describe_time(proposals, proposals->signal.height, when);
+    snprintf(text, PROPOSALS_TEXT_MAX,
+             "the validators have signalled version %" PRIu64 ", which begins after block %" PRId64
+             "%s%s; install a binary that supports it before then, as you would a patch",
+             proposals->signal.version, proposals->signal.height, *when ? ", " : "", when);
+    return text;
+}
+
 /* --- as JSON --- */
 
 static json_t *build_time_json(int64_t time_ms)
@@ -134,6 +151,20 @@ static json_t *build_proposal_json(const struct chain_facts *facts,
         build_time_json(proposal->voting_end_s * 1000), "counts",
         !is_taken && !proposals_find_successor(proposals, proposal), "title",
         json_text(proposal->title), "text", json_text(proposals_describe(facts, proposal, text)));
+}
+
+void proposals_add_json(const struct chain_proposals *proposals, json_t *object)
+{
+    char text[PROPOSALS_TEXT_MAX];
+    json_t *signal = json_null();
+    if (proposals_describe_signal(proposals, text))
+        signal =
+            json_pack("{s:o, s:I, s:o, s:o}", "version", json_number(proposals->signal.version),
+                      "height", (json_int_t)proposals->signal.height, "time",
+                      build_time_json(estimate_time_ms(proposals, proposals->signal.height)),
+                      "text", json_text(text));
+    json_set(object, "proposals_trouble", json_some(proposals ? proposals->trouble : ""));
+    json_set(object, "signalled", signal);
 }
 
 json_t *proposals_list_json(const struct chain_facts *facts)

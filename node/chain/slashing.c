@@ -1,7 +1,8 @@
 /* Queries this validator's slashing state on a plain Cosmos SDK chain: how many missed blocks the
  * chain tolerates ("patience"), how many it has counted, and whether it has jailed the validator.
  *
- *     Params --> SigningInfos, one: the network's prefix --> SigningInfo --> Validators, page by page, until this one is found
+ *     Params --> Validators, page by page, until this one is found --> SigningInfos: the network's prefix --> SigningInfo
+ *     later:  Params --> SigningInfo --> Validators, if it is out of the set
  *
  * If a node does not know a query, the chain lacks that module. Any other failure leaves the
  * previous facts. */
@@ -45,16 +46,20 @@ static enum slashing_query read_slashing_params(struct ask *ask, struct told *to
         return restart_validator_search(ask);
     if (!query_slashing_read(told->value, told->size, &ask->patience.limit, &told->fault))
         return FAILED;
-    return ask->patience.prefix[0] ? COUNTER : PREFIX;
+    return ask->patience.prefix[0] ? COUNTER : restart_validator_search(ask);
 }
 
-/* Takes the bech32 prefix of consensus addresses from any signing info, or else derives it from the
- * account prefix. Returns the next query. */
+/* Takes the bech32 prefix of consensus addresses from any signing info, or else derives it from the operator's address or the account prefix. Returns the next query. */
 static enum slashing_query read_address_prefix(struct ask *ask, struct told *told)
 {
     struct chain_patience *patience = &ask->patience;
-    if (!told->good ||
-        !query_missed_prefix(told->value, told->size, patience->prefix, &told->fault))
+    if (told->good && query_missed_prefix(told->value, told->size, patience->prefix, &told->fault))
+        return COUNTER;
+    const char *end = strstr(patience->who.address, "valoper1");
+    if (end)
+        snprintf(patience->prefix, sizeof patience->prefix, "%.*svalcons",
+                 (int)(end - patience->who.address), patience->who.address);
+    else
         snprintf(patience->prefix, sizeof patience->prefix, "%.60svalcons", ask->job.chain->prefix);
     return COUNTER;
 }
@@ -109,6 +114,8 @@ static void on_query_answered(struct job *job, uint32_t slashing_query, struct t
     enum slashing_query next = FAILED;
     if (told->good || told->missing || told->unknown)
         next = readers[slashing_query](ask, told);
+    if (next == ALL_KNOWN && ask->patience.limit.window > 0 && !*ask->patience.prefix)
+        next = PREFIX; /* it comes after the operator, whose address can be needed for it */
     if (next == ALL_KNOWN || next == FAILED)
         finish_slashing_query(ask, next == ALL_KNOWN);
     else

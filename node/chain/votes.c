@@ -221,7 +221,7 @@ json_t *chain_resources_json(const struct query_plan *plan)
     for (uint32_t i = 0; i < plan->resource_count; i++) {
         const struct query_resource *resource = &plan->resources[i];
         json_array_append_new(list, json_pack("{s:o, s:o, s:o, s:o}", "id", json_text(resource->id),
-                                              "url", json_hide_secrets(resource->url), "version",
+                                              "url", json_text(resource->url), "version",
                                               json_text(resource->version), "checksum",
                                               json_text(resource->checksum)));
     }

@@ -228,6 +228,12 @@ static bool find_latest(const struct backup *backup, char name[BACKUP_NAME_MAX],
     size_t listed;
     if (!backup_list(backup, &names, &listed, fault))
         return false;
+    if (listed == 0 && !backup->is_copied_home) {
+        struct backup copy = *backup;
+        copy.is_copied_home = true;
+        free(names);
+        return find_latest(&copy, name, fault);
+    }
     size_t count = drop_doubtful_backups(backup, names, listed), good = count;
     while (good > 0 && describe_backup(backup, names[good - 1]).node.health == BACKUP_STUCK)
         good--;

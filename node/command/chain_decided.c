@@ -137,7 +137,7 @@ json_t *chain_decided_json(const struct chain_look *look, const struct chain_dec
                             (json_int_t)plan->height, "state",
                             name_upgrade_state(look, plan, applied, otherwise), "applied",
                             applied > 0 ? json_integer(applied) : json_null(), "info",
-                            json_hide_secrets(plan->info)));
+                            json_text(plan->info)));
     }
     return list;
 }

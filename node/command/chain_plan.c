@@ -60,12 +60,11 @@ static json_t *plan_json(const struct chain_look *look, const struct query_plan 
     json_t *object = json_pack("{s:o, s:s, s:o, s:o}", "name", json_text(plan->name), "kind",
                                chain_upgrade_kind(plan), "files", plan_view_list_files(&whole),
                                "doubts", doubts_of(look, plan, &whole));
-    (void)json_object_update_new(object, look->driver->plans_have_time
-                                             ? timed_json(plan)
-                                             : json_pack("{s:I, s:I, s:o}", "height",
-                                                         (json_int_t)plan->height, "blocks_left",
-                                                         (json_int_t)left, "info",
-                                                         json_hide_secrets(plan->info)));
+    (void)json_object_update_new(
+        object, look->driver->plans_have_time
+                    ? timed_json(plan)
+                    : json_pack("{s:I, s:I, s:o}", "height", (json_int_t)plan->height,
+                                "blocks_left", (json_int_t)left, "info", json_text(plan->info)));
     return object;
 }
 

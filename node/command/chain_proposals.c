@@ -38,12 +38,12 @@ void chain_proposals_add_json(const struct chain_look *look, json_t *object)
         (void)json_object_update_new(
             json_array_get(list, i),
             json_pack("{s:o, s:o, s:o, s:o}", "description", json_text(plan.description), "info",
-                      json_hide_secrets(plan.info), "files", plan_view_list_files(&plan), "doubts",
+                      json_text(plan.info), "files", plan_view_list_files(&plan), "doubts",
                       list_doubts(look, &plan)));
     }
     json_set(object, "proposals", list);
     json_set(object, "proposals_left_out", json_number(proposals->left_out));
-    json_set(object, "proposals_trouble", json_some(proposals->trouble));
+    proposals_add_json(proposals, object);
 }
 
 static void print_proposal(const struct chain_look *look, const struct query_proposal *proposal)
@@ -61,11 +61,14 @@ static void print_proposal(const struct chain_look *look, const struct query_pro
 void chain_proposals_print(const struct chain_look *look)
 {
     const struct chain_proposals *proposals = look->facts->proposals;
+    char text[PROPOSALS_TEXT_MAX];
     if (!proposals)
         return;
+    if (proposals_describe_signal(proposals, text))
+        print_line(stdout, "T%s.", text + 1);
     if (*proposals->trouble)
-        print_line(stdout, "Whether an upgrade is being voted on is not known: %s",
-                   proposals->trouble);
+        print_line(stdout, "Whether %s upgrade is being voted on is not known: %s",
+                   proposals->count > 0 ? "a further" : "an", proposals->trouble);
     else if (proposals->count == 0)
         puts("No upgrade is being voted on.");
     for (uint32_t i = proposals->count; i-- > 0;)

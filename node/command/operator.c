@@ -89,7 +89,7 @@ static const struct command_option options[] = {
      offsetof(struct wishes, force), .only = UNPAUSE},
     {"force", NULL,
      "install a version that seems to belong to the other side of an upgrade, or to change nothing; "
-     "and start the node although its key has signed elsewhere, and no new blocks show that this is "
+     "without --to, start the node although its key has signed elsewhere, and no new blocks show that this is "
      "over: only if the other node is stopped for good",
      offsetof(struct wishes, force), .only = REBOOT},
     {"for", "WHAT",

@@ -88,10 +88,10 @@ json_t *plan_view_list_files(const struct query_plan *plan)
     json_t *list = json_array();
     for (uint32_t i = 0; i < plan->resource_count; i++) {
         const struct query_resource *file = &plan->resources[i];
-        json_array_append_new(list, json_pack("{s:o, s:o, s:o, s:o}", "id", json_text(file->id),
-                                              "version", json_text(file->version), "checksum",
-                                              json_hide_secrets(file->checksum), "url",
-                                              json_hide_secrets(file->url)));
+        json_array_append_new(list,
+                              json_pack("{s:o, s:o, s:o, s:o}", "id", json_text(file->id),
+                                        "version", json_text(file->version), "checksum",
+                                        json_text(file->checksum), "url", json_text(file->url)));
     }
     return list;
 }

@@ -377,10 +377,14 @@ static void print_group(FILE *out, const json_t *group)
     json_array_foreach(members, index, member)
     {
         if (strcmp(in_text(member, "state"), "healthy") != 0)
-            print_labeled_line(out, "", "%s%s %s", in_text(member, "url"),
-                               in_bool(member, "me") ? ", this node," : "",
-                               in_text(member, "text"));
+            print_labeled_line(
+                out, "", "%s%s %s", in_text(member, *in_text(member, "name") ? "name" : "url"),
+                in_bool(member, "me") ? ", this node," : "", in_text(member, "text"));
     }
+    if (in_bool(group, "versions_alike"))
+        print_labeled_line(
+            out, "",
+            "the new version cannot be told from the old one over RPC, so a rollback on another member can go unnoticed");
 }
 
 /* Prints the state of the connections to other agents, and the validators whose messages or shared

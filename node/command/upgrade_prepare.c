@@ -30,6 +30,7 @@
 #include "node/base/rights.h"
 #include "node/binary/plan_info.h"
 #include "proto/base/stranger.h"
+#include "node/home/places.h"
 
 #define COMMAND "upgrade prepare"
 #define VERSION_MS 20000
@@ -418,6 +419,21 @@ static int recheck_list(struct command_call *call, struct fetch *fetch)
     return COMMAND_DONE;
 }
 
+/* Finds the folders of a cosmovisor in the node's container, if the operator has a file for them. */
+static bool find_containers_tree(const struct command_call *call, struct cosmovisor *tree)
+{
+    const struct arguments *args = call->wishes;
+    return args->file && runtime_driver(call->settings)->takes_image &&
+           cosmovisor_find_in_home(tree, place_home(call->settings));
+}
+
+static bool is_image_wanted(const struct command_call *call)
+{
+    struct cosmovisor tree;
+    return ((const struct arguments *)call->wishes)->image ||
+           (runtime_driver(call->settings)->takes_image && !find_containers_tree(call, &tree));
+}
+
 /* Downloads, verifies, installs and tests the upgrade's binary, or prepares its container image.
  * Returns the exit status. */
 static int put_version_in_place(struct command_call *call)
@@ -428,6 +444,7 @@ static int put_version_in_place(struct command_call *call)
     struct cosmovisor tree;
     struct fetch fetch = {.tree = &tree,
                           .replace_existing = args->file != NULL,
+                          .is_operators_choice = args->file || (args->checksum && !args->url),
                           .build = settings_text(settings, SETTING_UPGRADE_BUILD),
                           .ca_file = settings_text(settings, SETTING_CHAIN_CA_FILE),
                           .say = print_progress};
@@ -437,9 +454,10 @@ static int put_version_in_place(struct command_call *call)
         (!settings_read_flag(settings, SETTING_UPGRADE_CHECKSUM, args->checksum, fault) ||
          !resource_settings_good(settings, fault)))
         return COMMAND_USAGE;
-    if (args->image || runtime_driver(settings)->takes_image)
+    bool is_inside = find_containers_tree(call, &tree);
+    if (is_image_wanted(call))
         return prepare_image(call);
-    if (!cosmovisor_find(&tree, settings, fault) ||
+    if ((!is_inside && !cosmovisor_find(&tree, settings, fault)) ||
         !cosmovisor_flag("DAEMON_DOWNLOAD_MUST_HAVE_CHECKSUM", &fetch.must_have_checksum, fault))
         return COMMAND_USAGE;
     fetch.name = find_upgrade_name(call, &tree, &status);
@@ -456,7 +474,10 @@ static int put_version_in_place(struct command_call *call)
                    "installs it in a turn, with a trial; a crash would start it without one\n");
         args->is_confined = settings_choice(settings, SETTING_UPGRADE_MODE) != UPGRADE_AUTO &&
                             fetch_is_from_plan(&tree, fetch.name);
-        return test_and_report_binary(call);
+        if (is_inside) /* it can need the image's libraries */
+            print_line(stdout, "%s is in place for the container's cosmovisor, and was not tried",
+                       args->path);
+        return is_inside ? COMMAND_DONE : test_and_report_binary(call);
     }
     if (!args->file && !strchr(fault->text, '`')) {
         const struct fault why = *fault;
@@ -466,12 +487,6 @@ static int put_version_in_place(struct command_call *call)
                         why.text, shell_quote_word(fetch.name, name));
     }
     return COMMAND_FAILED;
-}
-
-static bool is_image_wanted(const struct command_call *call)
-{
-    return ((const struct arguments *)call->wishes)->image ||
-           runtime_driver(call->settings)->takes_image;
 }
 
 static int run_upgrade_prepare(struct command_call *call)

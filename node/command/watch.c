@@ -32,6 +32,7 @@
 struct watch {
     const struct settings *settings;
     struct watch_agents *agents; /* NULL: a network is watched */
+    bool has_list;               /* some of them are from a file */
     bool text, json;             /* `json` implies `text`: there is no page */
     int status;                  /* of --text */
     char *shown;                 /* the text that is on the terminal */
@@ -113,10 +114,11 @@ static bool start_polling_agents(struct watch *watch, struct fault *fault)
     const struct settings *settings = watch->settings;
     bool is_given = settings_source(settings, SETTING_CHAIN_TIMEOUT) >= SETTING_FROM_ENVIRONMENT;
     bool is_once = watch->text && !is_on_screen(watch);
+    int64_t usual_ms = watch->has_list ? WATCH_PATIENCE_MS : WATCH_LATE_MS;
     watch->status = CHECK_UNKNOWN;
     const struct watch_polling polling = {
         .ca_file = settings_text(settings, SETTING_CHAIN_CA_FILE),
-        .patience_ms = is_given ? settings_ms(settings, SETTING_CHAIN_TIMEOUT) : WATCH_PATIENCE_MS,
+        .patience_ms = is_given ? settings_ms(settings, SETTING_CHAIN_TIMEOUT) : usual_ms,
         .repeats = !is_once};
     if (is_once)
         zloop_timer(watch->loop, PRINT_MS, 0, on_print_timer, watch);
@@ -419,10 +421,12 @@ static int run_watch(struct command_call *call)
 
 /* --- the command line --- */
 
-/* Adds the URL or the file of an --agent option to the list at `at`, which it creates if needed. */
+/* Adds the URL or the file of an --agent option to the agents of the watch at `at`. */
 static bool parse_agent_option(void *at, const char *value, struct fault *fault)
 {
-    struct watch_agents **agents = at;
+    struct watch *watch = at;
+    struct watch_agents **agents = &watch->agents;
+    watch->has_list |= watch_list_is_file_name(value);
     if (!*agents && !(*agents = watch_agents_create()))
         return fault_set(fault, "out of memory");
     return watch_list_add_argument(*agents, value, fault);
@@ -437,7 +441,7 @@ static const struct command_option options[] = {
     {"agent", "URL",
      "the address of an agent's page, http://x:TOKEN@HOST:26680, or a file with one on each line, "
      "up to 1,000 in all; can be passed several times",
-     offsetof(struct watch, agents), parse_agent_option, .many = true},
+     0, parse_agent_option, .many = true},
     {"text", NULL,
      "show the agents as a table in the terminal; a pipe or file gets a line for each, once, and "
      "the exit status of a check",
@@ -464,7 +468,7 @@ static const struct command command = {
     "out,\nand which upgrade comes. It needs no agent and no key, and sends nothing to the chain. "
     "It prints\nthe page's address; Ctrl-C ends it.\n\nWith --agent URL... it shows several agents "
     "of yours, on any chains: the version, the\nworst problem, and the next upgrade. The soonest "
-    "upgrade that is not ready comes first. An agent\nhas 4 seconds to answer, or --timeout.",
+    "upgrade that is not ready comes first. An agent\nhas 8 seconds to answer, one from a file 4, or --timeout.",
     run_watch, .input = &input, .only_asks = true};
 
 /* Runs `stagger watch`, after rewriting "--agent A B" as "--agent A --agent B". */

@@ -14,7 +14,6 @@
 
 #define ASK_MS 3000   /* between two requests to an agent */
 #define PAGE_MS 20000 /* between two reads of an earlier release's page, which is large */
-#define LATE_MS 8000  /* an answer is taken this long, even after the patience has run out */
 #define TICK_MS 25
 #define STARTS_MAX 80    /* requests that start in one tick */
 #define MAKE_WAY_MS 1000 /* W1 */
@@ -302,7 +301,8 @@ bool watch_agents_start_polling(struct watch_agents *agents, zloop_t *loop,
         return fault_set(fault, "too few files can be open: `ulimit -n 1024` is enough");
     /* Connections stay open between requests only if there are files for all of them. */
     struct rpc_http_config config = {.ca_file = polling.ca_file,
-                                     .timeout_ms = patience_ms > LATE_MS ? patience_ms : LATE_MS,
+                                     .timeout_ms =
+                                         patience_ms > WATCH_LATE_MS ? patience_ms : WATCH_LATE_MS,
                                      .reply_max = ANSWER_MAX,
                                      .in_flight_max = agents->files_max > 0 ? 1 : agents->count};
     agents->concerns_http = rpc_http_create(loop, &config, on_concerns_answered, agents);
@@ -383,8 +383,12 @@ bool watch_agents_add(struct watch_agents *agents, const char *url, struct fault
     struct watched *one = &agents->list[agents->count];
     if (!parse_address(url, "", &one->url, fault) ||
         !parse_address(url, "/concerns", &one->concerns_url, fault) ||
-        !parse_address(url, "/events", &one->events_url, fault)) {
+        !parse_address(url, "/events", &one->events_url, fault) || strchr(one->url.text, '@')) {
+        const char *scheme = strstr(url, "://"), *rest = scheme ? scheme + 1 : url;
         clear_watched(one);
+        /* A mistyped address is not quoted, since its token cannot be found and hidden. */
+        if (strchr(url, '@') || strchr(rest, ':') != strrchr(rest, ':'))
+            (void)fault_set(fault, "it is not a URL such as http://x:TOKEN@10.0.0.5:26680");
         return false;
     }
     one->due = REQUEST_CONCERNS;

@@ -17,6 +17,7 @@
 #include "proto/base/fault.h"
 
 #define WATCH_AGENTS_MAX 1000
+#define WATCH_LATE_MS 8000 /* an answer is taken this long, even after the patience has run out */
 #define WATCH_PATIENCE_MS 4000 /* so that a view with agents that hang is whole within 5 s */
 
 struct watch_agents;

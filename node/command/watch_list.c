@@ -1,4 +1,7 @@
 /* Reads the list of agents for `stagger watch --agent FILE`. */
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* strcasestr */
+#endif
 #include "node/command/watch_list.h"
 
 #include <assert.h>
@@ -13,6 +16,14 @@
 #define FILE_MAX ((size_t)4 << 20)
 #define BLANKS " \t"
 #define SEPARATORS BLANKS ",;|\"'"
+
+#define CELL_SEPARATORS ",;|\t"
+#define COLUMNS_MAX 32
+
+struct column {
+    char separator; /* 0: the list is not a table */
+    uint32_t number;
+};
 
 /* Replaces the no-break spaces and typographic quotation marks of word processors by blanks, and
  * also the zero bytes of exports, which would end the list early. */
@@ -39,11 +50,12 @@ static size_t measure_field(const char *text)
     return *sign == '@' ? (size_t)(sign - text) + strcspn(sign, SEPARATORS) : length;
 }
 
-/* Cuts the next field out of the line at *rest. Returns NULL at its end or at a comment. */
+/* Cuts the next field out of the line at *rest. Returns NULL at its end or at a comment, which the number in "sentry #1" is not. */
 static char *cut_next_field(char **rest)
 {
     char *field = *rest + strspn(*rest, SEPARATORS);
-    if (!*field || *field == '#')
+    size_t digits = *field == '#' ? strspn(field + 1, "0123456789") : 0;
+    if (!*field || (*field == '#' && (digits == 0 || !strchr(SEPARATORS, field[digits + 1]))))
         return NULL;
     char *end = field + measure_field(field);
     *rest = *end ? end + 1 : end;
@@ -77,7 +89,7 @@ static bool is_address(const char *field)
 static bool is_decoration(const char *line)
 {
     line += strspn(line, BLANKS);
-    return strncmp(line, "; ", 2) == 0 || strncmp(line, "sep=", 4) == 0 ||
+    return *line == '#' || strncmp(line, "; ", 2) == 0 || strncmp(line, "sep=", 4) == 0 ||
            strncmp(line, "```", 3) == 0;
 }
 
@@ -116,6 +128,82 @@ static uint32_t count_heading_lines(const char *text)
     return count;
 }
 
+/* Returns the length of the cell at the start of `text`, which ends at a separator outside of quotes and tokens. */
+static size_t measure_cell(const char *text, char separator)
+{
+    bool is_quoted = false;
+    size_t at = 0;
+    while (text[at] && text[at] != '\n' && (is_quoted || text[at] != separator)) {
+        size_t field = measure_field(text + at), line = strcspn(text + at, "\n");
+        is_quoted ^= text[at] == '"';
+        at += field > 0 && field <= line ? field : 1;
+    }
+    return at;
+}
+
+/* Cuts the cell with this number out of a line; "" if it has fewer. */
+static char *cut_cell(char *line, char separator, uint32_t number)
+{
+    for (; number > 0 && *line; number--) {
+        line += measure_cell(line, separator);
+        line += *line != '\0';
+    }
+    line[measure_cell(line, separator)] = '\0';
+    return line;
+}
+
+static bool has_address_in_column(const char *rows, struct column column)
+{
+    char *copy = strdup(rows);
+    bool has_address = false;
+    assert(copy);
+    for (char *next = copy; next && !has_address;) {
+        char *cell = cut_cell(cut_next_line(&next), column.separator, column.number);
+        for (const char *field; (field = cut_next_field(&cell)) != NULL;)
+            has_address = has_address || is_address(field);
+    }
+    free(copy);
+    return has_address;
+}
+
+/* Rates how well a title fits the column of the agents' addresses; 0 if it does not. */
+static int rate_title(const char *title)
+{
+    if (strcasestr(title, "agent") || strcasestr(title, "stagger"))
+        return 3;
+    if (strcasestr(title, "rpc") || strcasestr(title, "p2p"))
+        return 0;
+    return strcasestr(title, "address") || strcasestr(title, "url") ? 2 : 1;
+}
+
+/* Finds the one column with addresses whose title fits best. If there is none, whole lines count. */
+static struct column find_agents_column(char *heading, const char *rows)
+{
+    struct column column = {.separator = heading[strcspn(heading, CELL_SEPARATORS)]}, best = {0};
+    int best_rating = 0;
+    for (; column.separator && *heading && column.number < COLUMNS_MAX; column.number++) {
+        char *title = heading;
+        heading += measure_cell(heading, column.separator);
+        if (*heading)
+            *heading++ = '\0';
+        int rating = rate_title(title);
+        if (rating < best_rating || !has_address_in_column(rows, column))
+            continue;
+        best = rating > best_rating ? column : (struct column){0};
+        best_rating = rating;
+    }
+    return best;
+}
+
+/* Returns the part of a row that names its agent: nothing if that cell is empty or says "none yet". */
+static char *cut_agents_part(char *line, struct column column)
+{
+    if (!column.separator || (!strchr(line, column.separator) && strchr(line, ':')))
+        return line;
+    char *cell = cut_cell(line, column.separator, column.number);
+    return strpbrk(cell, ".:") ? cell : cell + strlen(cell);
+}
+
 /* Adds the agents of one line. A word alone is a host's name. Several words without an address are
  * refused, so that no agent is left out in silence. */
 static bool add_line(struct watch_agents *agents, char *line, struct fault *fault)
@@ -123,6 +211,8 @@ static bool add_line(struct watch_agents *agents, char *line, struct fault *faul
     uint32_t before = watch_agents_count(agents), notes = 0;
     const char *note = NULL;
     for (const char *field; (field = cut_next_field(&line)) != NULL;) {
+        if (*field == '#' && watch_agents_count(agents) > before)
+            break;
         if (!is_address(field)) {
             note = field;
             notes++;
@@ -144,9 +234,12 @@ static bool add_lines(struct watch_agents *agents, char *text, size_t size, stru
     char place[32];
     blank_out_typography(text, size);
     uint32_t headings = count_heading_lines(text);
+    struct column column = {0};
     for (uint32_t number = 1; text; number++) {
         char *line = cut_next_line(&text);
-        if (number <= headings || add_line(agents, line, fault))
+        if (number == headings && text)
+            column = find_agents_column(line, text);
+        if (number <= headings || add_line(agents, cut_agents_part(line, column), fault))
             continue;
         snprintf(place, sizeof place, "line %u", number);
         return fault_within(fault, place);
@@ -155,9 +248,7 @@ static bool add_lines(struct watch_agents *agents, char *text, size_t size, stru
            fault_set(fault, "it lists no agent; expected lines such as 10.0.0.5:26680");
 }
 
-/* Returns whether the argument is meant as a file: there is one of that name, or it cannot be a
- * host's. */
-static bool is_file_name(const char *argument)
+bool watch_list_is_file_name(const char *argument)
 {
     static const char *const endings[] = {".conf", ".csv", ".list", ".tsv", ".txt"};
     const char *ending = strrchr(argument, '.');
@@ -176,7 +267,7 @@ bool watch_list_add_argument(struct watch_agents *agents, const char *argument, 
 {
     char error[INPUT_ERROR_MAX], *text = NULL;
     size_t size;
-    if (!is_file_name(argument))
+    if (!watch_list_is_file_name(argument))
         return watch_agents_add(agents, argument, fault);
     const char *path = strcmp(argument, "-") == 0 ? "/dev/stdin" : argument;
     bool good = input_text(path, FILE_MAX, false, &text, &size, error)

@@ -16,4 +16,7 @@
 MUST_CHECK bool watch_list_add_argument(struct watch_agents *agents, const char *argument,
                                         struct fault *fault);
 
+/* Returns whether the argument is meant as a file: there is one of that name, or it cannot be a host's. */
+bool watch_list_is_file_name(const char *argument);
+
 #endif

@@ -105,6 +105,7 @@ static bool read_config(const struct field *top, struct docker_container *out)
     if (!field_in(top, "Config", &config) ||
         !field_text(&config, "Image", out->image_name, sizeof out->image_name))
         return false;
+    out->stop_s = json_integer_value(json_object_get(config.value, "StopTimeout"));
     if (!json_is_object(json_object_get(config.value, "Labels")))
         return true;
     if (!field_in(&config, "Labels", &labels))

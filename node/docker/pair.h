@@ -67,6 +67,7 @@ struct docker_container {
     char said
         [300]; /* "; it said: ..." of why it ended; "" where nobody has asked, or it is not known */
     int32_t restarts; /* by the Engine */
+    int64_t stop_s;   /* its own time to stop; 0: it has none; negative: no limit */
     int32_t pid;      /* of its first process on the Engine's host; 0: none */
     char id[DOCKER_ID_MAX], image[DOCKER_ID_MAX];
     char image_name[DOCKER_IMAGE_MAX]; /* as it was asked for */

@@ -11,6 +11,7 @@
 #include "node/home/places.h"
 #include "node/runtime/node_progress.h"
 #include "proto/base/input.h"
+#include "node/home/databases.h"
 
 #define HEALTH_MS 30000      /* between two looks */
 #define HEALTH_START_MS 1000 /* while a start is waited for */
@@ -121,10 +122,11 @@ static bool is_still_migrating(struct command *command)
 }
 
 /* Returns whether the node that was started has exited. One that was never seen can be slow to open
- * its databases, unless its log has a failure. An attempt loses nothing by a further start. */
+ * its databases, unless its log has a failure. At a halt no time is given for that. */
 static bool has_started_node_exited(struct command *command)
 {
-    if (!place_home(command->settings) || find_node_pid(command) > 0)
+    const char *home = place_home(command->settings);
+    if (!home || find_node_pid(command) > 0 || databases_are_locked(home))
         command->held_ms = zclock_mono();
     return zclock_mono() - command->held_ms >= GONE_MS &&
            (command->first_pid > 0 || command->facts->has_logged_failure || command->job->upgrade);

@@ -13,6 +13,10 @@
 #include "node/home/places.h"
 #include "node/driver/binary_command.h"
 
+#define STOP_MAX_S 3600
+#define STATUS_KILLED (128 + SIGKILL)
+#define ENTRY_POINT_S 10 /* in which an entry point can still copy files, or change their owner */
+
 bool container_check_name(const struct settings *settings, struct fault *fault)
 {
     const char *name = settings_text(settings, SETTING_DOCKER_CONTAINER);
@@ -110,6 +114,26 @@ bool container_update(struct container *container, const char *name,
     return exit_count_update(&container->falls, seen->restarts, has_exited(seen), seen->restarting);
 }
 
+int64_t container_find_grace_ms(const struct settings *settings,
+                                const struct docker_container *seen)
+{
+    int64_t set_ms = settings_ms(settings, SETTING_DOCKER_GRACE);
+    int64_t own_ms =
+        1000 * (seen->stop_s < 0 || seen->stop_s > STOP_MAX_S ? STOP_MAX_S : seen->stop_s);
+    return settings_is_default(settings, SETTING_DOCKER_GRACE) && own_ms > set_ms ? own_ms : set_ms;
+}
+
+void container_report_kill(struct runtime *runtime, const struct docker_seen *seen,
+                           int64_t grace_ms)
+{
+    /* A container that only waits is always killed, after its node has had its time. */
+    if (!seen->node.running && (seen->inside ? seen->late : seen->node.exit_code == STATUS_KILLED))
+        runtime_note(runtime,
+                     "the node has not exited within %" PRId64
+                     " s, and was killed, which can damage its databases: raise docker.grace",
+                     grace_ms / 1000);
+}
+
 void container_name_image(const struct settings *settings, const char *version,
                           char image[DOCKER_IMAGE_MAX])
 {
@@ -153,9 +177,14 @@ struct volume_binary container_find_volume_binary(const struct container *contai
             continue;
         snprintf(path, sizeof path, "%s%s", mount->outside,
                  inside->program + strlen(mount->inside));
-        if (lstat(path, &about) == 0 && S_ISREG(about.st_mode))
-            found = (struct volume_binary){.fingerprint = disk_fingerprint_file(path),
-                                           .predates_start = about.st_mtime < started.seconds};
+        found = (struct volume_binary){.fingerprint = 0};
+        snprintf(found.path, sizeof found.path, "%.*s", (int)sizeof found.path - 1, path);
+        /* A file that was changed after the entry point has run is not the one that runs. */
+        if (lstat(path, &about) != 0 || !S_ISREG(about.st_mode) ||
+            about.st_ctime > started.seconds + ENTRY_POINT_S)
+            continue;
+        found.fingerprint = disk_fingerprint_file(path);
+        found.predates_start = about.st_mtime < started.seconds;
     }
     return found;
 }

@@ -25,6 +25,14 @@ bool container_update(struct container *container, const char *name,
                       const struct docker_container *seen, bool ignores_check,
                       char fall[RUNTIME_TEXT_MAX]);
 
+/* Returns how long the container gets to stop: docker.grace, or its own time if that is longer than the default. */
+int64_t container_find_grace_ms(const struct settings *settings,
+                                const struct docker_container *seen);
+
+/* Logs it if the stop that has just ended had to kill the node. */
+void container_report_kill(struct runtime *runtime, const struct docker_seen *seen,
+                           int64_t grace_ms);
+
 /* Writes the image of a version: its id, or the tag for a plan's name. */
 void container_name_image(const struct settings *settings, const char *version,
                           char image[DOCKER_IMAGE_MAX]);

@@ -38,7 +38,7 @@ struct driver {
     struct runtime *runtime;
     struct docker *docker;
     char name[DOCKER_NAME_MAX]; /* docker.container, or what Compose has made of it */
-    int64_t grace_ms, settle_ms;
+    int64_t settle_ms;
 
     /* the step */
     const struct runtime_job *job; /* NULL: none */
@@ -161,11 +161,11 @@ __attribute__((format(printf, 5, 6))) static void act(struct driver *d, const ch
 static void stop(struct driver *d)
 {
     bool waits = d->look.seen.inside && !d->next.previous;
-    int64_t grace_s = waits ? 1 : (d->grace_ms + 999) / 1000;
+    int64_t grace_s = waits ? 1 : (d->inside.grace_ms + 999) / 1000;
     runtime_progress(d->runtime, -1,
                      "stopping the container %s%s; it is killed after %" PRId64 " s", d->name,
                      d->next.previous ? DOCKER_PREVIOUS : "", grace_s);
-    act(d, "POST", NULL, d->grace_ms + STOP_SPARE_MS, "/containers/%s/stop?t=%" PRId64,
+    act(d, "POST", NULL, d->inside.grace_ms + STOP_SPARE_MS, "/containers/%s/stop?t=%" PRId64,
         which(d)->id, grace_s);
 }
 
@@ -400,6 +400,9 @@ static void on_look(void *owner, bool ok, const char *text)
         return;
     }
     note_node(d, &d->look.seen.node);
+    d->inside.grace_ms = container_find_grace_ms(d->settings, &d->look.seen.node);
+    if (d->next.action == PAIR_STOP && !d->next.previous)
+        container_report_kill(d->runtime, &d->look.seen, d->inside.grace_ms);
     docker_cancel(&d->inside.call); /* of sees_node(), which is not this step's */
     d->inside.done = on_inside;
     if (d->look.seen.node.running)
@@ -602,12 +605,8 @@ static void create_inside(struct driver *d, const char *folder)
     struct fault unused; /* settings_good() has told */
     const char *text = settings_text(d->settings, SETTING_DOCKER_START);
     char **words = text == NULL ? NULL : settings_words(text, &unused);
-    d->inside = (struct docker_inside){.docker = d->docker,
-                                       .name = d->name,
-                                       .folder = folder,
-                                       .grace_ms = d->grace_ms,
-                                       .owner = d,
-                                       .sight = on_sight};
+    d->inside = (struct docker_inside){
+        .docker = d->docker, .name = d->name, .folder = folder, .owner = d, .sight = on_sight};
     d->ready = (struct docker_ready){
         .docker = d->docker, .name = d->name, .inside = d->inside, .owner = d, .done = on_ready};
     docker_inside_load_command(&d->inside, words);
@@ -634,7 +633,6 @@ static void *create(struct runtime *runtime, const struct runtime_config *config
                    settings_text(settings, SETTING_DOCKER_CONTAINER));
     d->settings = settings;
     d->node.falls = exit_count_init(config->facts);
-    d->grace_ms = settings_ms(settings, SETTING_DOCKER_GRACE);
     d->settle_ms = config->stay_ms > 0 ? config->stay_ms : SETTLE_MS;
     d->wake = wake_create(config->loop, look, d);
     assert(d->wake != NULL);

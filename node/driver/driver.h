@@ -62,6 +62,7 @@ struct runtime_line {
 
 /* The binary of a container's node, if it is on a volume and not in the image. */
 struct volume_binary {
+    char path[512];       /* on the host */
     uint64_t fingerprint; /* 0: it is not, or that is not known */
     bool predates_start;  /* of the container, so its entry point has not copied it there */
 };

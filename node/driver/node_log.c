@@ -13,6 +13,7 @@
 #include "node/base/errand.h"
 #include "node/runtime/runtime.h"
 #include "node/base/rights.h"
+#include "node/base/file.h"
 
 #define TAIL_BYTES ((int64_t)256 << 10)
 #define TAIL_LINES "1000"
@@ -82,25 +83,43 @@ static void scan_log_file(struct node_log *log, const char *path, int64_t since)
     log->done(log->owner, &log->found);
 }
 
+/* Reads what journalctl has printed, newest line first, in the order in which the node wrote it. */
+static void scan_journal_output(struct node_log *log)
+{
+    char path[PATH_MAX], *text = calloc(1, TAIL_BYTES + 1);
+    assert(text);
+    snprintf(path, sizeof path, "%s/" JOURNAL_OUTPUT, log->dir);
+    RIGHTS_OF_AGENT(log->dir);
+    int OPENED file = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    for (ssize_t at = file < 0 ? 0 : read(file, text, TAIL_BYTES); at-- > 0;) {
+        if (text[at] == '\n')
+            text[at] = '\0';
+        else if (at == 0 || text[at - 1] == '\n')
+            on_line(log, text + at);
+    }
+    free(text);
+}
+
 /* Passes the failure found in the journal, if any, to the owner once `journalctl` has exited. */
 static void on_journal_read(void *owner, bool ok, const char *text)
 {
     struct node_log *log = owner;
     (void)ok, (void)text; /* a user who is not allowed to read the journal gets no lines */
     log->errand = NULL;
+    scan_journal_output(log);
     log->done(log->owner, &log->found);
 }
 
-/* Starts `journalctl` for the unit's lines since that Unix time. */
+/* Starts `journalctl` for the unit's lines since that Unix time. It goes backwards, because before systemd 254 it would otherwise keep the oldest lines. */
 static void start_journal_scan(struct node_log *log, int64_t since_ms)
 {
     char unit[300], since[40];
     snprintf(unit, sizeof unit, "--unit=%s", settings_text(log->settings, SETTING_SYSTEMD_UNIT));
     snprintf(since, sizeof since, "--since=@%" PRId64 ".%03d", since_ms / 1000,
              (int)(since_ms % 1000));
-    const char *argv[] = {
-        "journalctl", unit,         since, "--lines=" TAIL_LINES, "--output=cat", "--all",
-        "--quiet",    "--no-pager", NULL};
+    const char *argv[] = {"journalctl",   unit,    since,     "--lines=" TAIL_LINES,
+                          "--output=cat", "--all", "--quiet", "--no-pager",
+                          "--reverse",    NULL};
     const struct errand_config config = {.loop = log->loop,
                                          .argv = (char *const *)argv,
                                          .timeout_ms = PATIENCE_MS,
@@ -109,9 +128,9 @@ static void start_journal_scan(struct node_log *log, int64_t since_ms)
                                          .tied = true,
                                          .as_agent = true,
                                          .owner = log,
-                                         .line = on_line,
                                          .done = on_journal_read};
     struct fault unused;
+    (void)!file_remove(log->dir, JOURNAL_OUTPUT);
     log->errand = errand_run(&config, &unused);
 }
 

@@ -63,7 +63,41 @@ static struct group_request describe_request(const struct agent *agent)
                                   .shares_signer = shares_signer,
                                   .needs_permit = signs_alone && is_timed_by_chain,
                                   .is_mute = signs_alone && is_validator_mute(agent),
-                                  .is_for_halt = group->stop.overrules || is_asked_in_halt};
+                                  .is_for_halt = group->stop.overrules || is_asked_in_halt,
+                                  .keeps_order = !group->stop.is_open,
+                                  .mute_since = {agent->alarm.evidence.made_ms}};
+}
+
+/* The binary is asked only if that decides, and a member counts as lacking it until the answer. If it
+ * cannot be asked, the name in the request has to do. */
+void group_compare_versions(struct agent *agent)
+{
+    struct agent_group *group = agent->group;
+    const struct group_request request = describe_request(agent);
+    for (uint32_t i = 0; i < group->rule.terms.count; i++) {
+        group->rule.members[i].lacks_target = false;
+        if (!request.installs || !group->facts[i].is_version_current ||
+            !group_has_returned_unchanged(&group->rule, i, request.repeated))
+            continue;
+        const char *target = runtime_target(agent->runtime);
+        const char *name = guard_ask_version_name(agent, target);
+        group->rule.members[i].lacks_target =
+            !name || version_name_differs(*name ? name : target, group->facts[i].version);
+    }
+}
+
+bool group_is_blind_to_versions(const struct agent *agent)
+{
+    const struct agent_group *group = agent->group;
+    const struct group_request request = describe_request(agent);
+    for (uint32_t i = 0; request.installs && i < group->rule.terms.count; i++) {
+        const struct group_member *member = &group->rule.members[i];
+        bool looks_alike = !member->lacks_target &&
+                           group_has_returned_unchanged(&group->rule, i, request.repeated);
+        if (group->facts[i].is_version_current && (member->version == 0 || looks_alike))
+            return true;
+    }
+    return false;
 }
 
 void group_note_reboot(struct agent *agent)
@@ -161,6 +195,9 @@ void group_begin_stop(struct agent *agent, bool overrules)
         return;
     bool is_inherited = !group->has_ended_stop && agent->found.kind == JOURNAL_KEPT &&
                         agent->found.memory.step == STEP_STOP;
+    if (!guard_is_on_trial(agent))
+        group->was_cut =
+            group->rule.self != GROUP_NOBODY && group->rule.members[group->rule.self].is_cut;
     group->stop =
         (struct group_stop){.is_open = true,
                             .overrules = overrules,

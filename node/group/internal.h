@@ -9,7 +9,7 @@
 
 #define GROUP_WHY_MAX 160
 
-enum probe_kind { PROBE_STATUS, PROBE_PEERS, PROBE_PEER_HEIGHTS, PROBE_KIND_COUNT };
+enum probe_kind { PROBE_STATUS, PROBE_PEERS, PROBE_PEER_HEIGHTS, PROBE_VERSION, PROBE_KIND_COUNT };
 
 /* One kind of request to one member, of which at most one is in flight. */
 struct group_probe {
@@ -24,6 +24,9 @@ struct member_facts {
     struct group_probe probes[PROBE_KIND_COUNT];
     struct reply_status status; /* the latest; all zero before the first */
     char why[GROUP_WHY_MAX];    /* the latest look has failed */
+    char name[120];             /* its moniker and its address; "" before its first status */
+    char version[64];           /* of its application, as it has last reported it */
+    bool is_version_current;    /* it has answered without a break since then */
 };
 
 /* The step STOP that is in progress. */
@@ -54,6 +57,7 @@ struct agent_group {
     struct group_answer told; /* the latest obstacle in the log */
     struct instant told_at;
     bool has_told_of_role;
+    bool was_cut; /* this sentry, before its latest stop */
 };
 
 static inline struct instant group_now(void)
@@ -67,6 +71,13 @@ void group_look_now(struct agent_group *group);
 /* Returns the rule's answer for the requested turn, or for one that would be requested now
  * (gate.c). */
 struct group_answer group_ask_rule(const struct agent *agent);
+
+/* Tells the rule which members lack the version that is to be installed (gate.c). */
+void group_compare_versions(struct agent *agent);
+
+/* Returns whether a version is to be installed whose failure on a different member might not show,
+ * since the versions cannot be told apart (gate.c). */
+bool group_is_blind_to_versions(const struct agent *agent);
 
 /* Returns whether a requested turn has not begun, or its node has not been stopped, because of this
  * answer (gate.c). */

@@ -19,16 +19,23 @@ static const char *const codes[GROUP_REASON_COUNT] = {
     [GROUP_WAIT_LINK] = "group-link",       [GROUP_WAIT_PEERS] = "group-peers",
     [GROUP_WAIT_CLOCK] = "group-clock",     [GROUP_TOO_SMALL] = "group-too-small",
     [GROUP_NOT_LISTED] = "group-unlisted",  [GROUP_LISTED_TWICE] = "group-twice",
-    [GROUP_WAIT_RELAPSE] = "group-version",
+    [GROUP_WAIT_RELAPSE] = "group-version", [GROUP_WAIT_UNCHANGED] = "group-version",
+    [GROUP_WAIT_HEALTH] = "group-version",  [GROUP_WAIT_SENTRY] = "group-order",
 };
 
 static const struct agent_reason nothing = {.code = NULL};
 
 /* --- sentences --- */
 
-static const char *get_member_name(const struct agent_group *group, uint32_t member)
+static const char *get_member_url(const struct agent_group *group, uint32_t member)
 {
     return member == GROUP_NOBODY ? "" : group->list.urls[member].shown;
+}
+
+static const char *get_member_name(const struct agent_group *group, uint32_t member)
+{
+    bool is_named = member != GROUP_NOBODY && *group->facts[member].name;
+    return is_named ? group->facts[member].name : get_member_url(group, member);
 }
 
 /* Says what is wrong with a member that is not in sync. Watchers are shown each new sentence, so it
@@ -39,6 +46,8 @@ static const char *describe_ailment(const struct agent_group *group, uint32_t in
     const struct group_member *member = &group->rule.members[index];
     if (member->health == GROUP_UNSEEN)
         return "has not answered yet";
+    if (member->health == GROUP_BEHIND && member->is_cut)
+        return "has lost its connection to the validator";
     if (member->health == GROUP_BEHIND)
         return member->look.claim == GROUP_BEHIND ? "is catching up" : "is behind the chain";
     return text_fit(text, STATE_MAX, "is down (%s)", group->facts[index].why);
@@ -85,6 +94,16 @@ static struct agent_reason describe_suspicion(const struct agent *agent,
                          shell_quote_word(runtime_target(agent->runtime), target));
 }
 
+static struct agent_reason describe_own_ailment(const struct agent *agent)
+{
+    char target[SHELL_TEXT_MAX];
+    return reason_format(
+        codes[GROUP_WAIT_HEALTH], true,
+        "this node has become unhealthy since the request: `stagger reboot` only restarts it, and "
+        "`stagger reboot --to %s` installs the version now",
+        shell_quote_word(runtime_target(agent->runtime), target));
+}
+
 /* Describes an obstacle that is a member which is down or behind. */
 static struct agent_reason describe_absence(const struct agent *agent,
                                             const struct group_answer *answer)
@@ -128,6 +147,15 @@ struct agent_reason group_describe_answer(const struct agent *agent,
         return describe_absence(agent, answer);
     case GROUP_WAIT_RELAPSE:
         return describe_suspicion(agent, answer, "went down twice, as in a rollback");
+    case GROUP_WAIT_UNCHANGED:
+        return describe_suspicion(agent, answer,
+                                  "went down, and is back with its previous version");
+    case GROUP_WAIT_HEALTH:
+        return describe_own_ailment(agent);
+    case GROUP_WAIT_SENTRY:
+        return reason_format(
+            code, true,
+            WAITS ", which has its slot first: sentries try a version before the validator", name);
     case GROUP_WAIT_LINK:
         return reason_format(code, true,
                              WAITS ", to which the validator %.120s is not connected: check the "
@@ -187,7 +215,8 @@ struct agent_reason group_explain_trouble(const struct agent *agent)
     bool lasts = answer.reason == group->told.reason &&
                  instant_since(group_now(), group->told_at) >= group->rule.terms.lost_ms;
     bool needs_person =
-        answer.reason == GROUP_WAIT_RELAPSE || (lasts && answer.reason >= GROUP_WAIT_SUSPECT);
+        answer.reason == GROUP_WAIT_RELAPSE || answer.reason > GROUP_WAIT_SENTRY ||
+        (lasts && answer.reason >= GROUP_WAIT_SUSPECT && answer.reason != GROUP_WAIT_SENTRY);
     return needs_person ? group_explain_wait(agent) : nothing;
 }
 
@@ -242,11 +271,13 @@ static json_t *build_member_json(const struct agent_group *group, uint32_t index
         text = "";
     else if (member->health != GROUP_IN_SYNC)
         text = describe_ailment(group, index, ailment);
-    return json_pack("{s:o, s:b, s:b, s:s, s:o?, s:o}", "url",
-                     json_text(get_member_name(group, index)), "me", index == group->rule.self,
+    return json_pack("{s:o, s:b, s:b, s:s, s:o?, s:o, s:o, s:o}", "url",
+                     json_text(get_member_url(group, index)), "me", index == group->rule.self,
                      "validator", member->is_validator, "state",
                      name_member_state(&group->rule, index), "head",
-                     answers ? json_number(member->look.height.n) : NULL, "text", json_some(text));
+                     answers ? json_number(member->look.height.n) : NULL, "text", json_some(text),
+                     "name", json_text(get_member_name(group, index)), "version",
+                     json_some(group->facts[index].version));
 }
 
 json_t *group_build_json(const struct agent *agent)
@@ -264,8 +295,9 @@ json_t *group_build_json(const struct agent *agent)
         healthy += group_is_steady(&group->rule, i, group_now());
     }
     return json_pack(
-        "{s:i, s:i, s:I, s:I, s:o, s:o, s:s?, s:o}", "keep", terms->keep, "healthy", healthy,
+        "{s:i, s:i, s:I, s:I, s:o, s:o, s:s?, s:o, s:b}", "keep", terms->keep, "healthy", healthy,
         "slot_ms", (json_int_t)terms->slot_ms, "trial_ms", (json_int_t)terms->trial_ms, "members",
-        members, "waits_for", json_some(waits ? get_member_name(group, answer.member) : ""), "code",
-        codes[answer.reason], "text", json_some(group_describe_answer(agent, &answer).sentence));
+        members, "waits_for", json_some(waits ? get_member_url(group, answer.member) : ""), "code",
+        codes[answer.reason], "text", json_some(group_describe_answer(agent, &answer).sentence),
+        "versions_alike", group_is_blind_to_versions(agent));
 }

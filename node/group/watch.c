@@ -10,6 +10,8 @@
 #include "node/rpc/kinds.h"
 #include "node/rpc/rpc.h"
 #include "proto/base/shown.h"
+#include "proto/base/stranger.h"
+#include "proto/base/text.h"
 
 #define TICK_MS 1000
 #define PEERS_MS 10000 /* between two lists of peers, outside of the node's window */
@@ -29,6 +31,7 @@ static const struct {
     [PROBE_STATUS] = REQUEST("status"),
     [PROBE_PEERS] = REQUEST("net_info"),
     [PROBE_PEER_HEIGHTS] = REQUEST("dump_consensus_state"),
+    [PROBE_VERSION] = REQUEST("abci_info"),
 };
 
 /* --- who is who --- */
@@ -82,6 +85,12 @@ static void store_status(struct agent_group *group, uint32_t index,
                                (member->is_validator && has_same_key) ||
                                shows_validator(group->agent, status);
     *known = *status;
+    if (*status->moniker) {
+        char *name = group->facts[index].name;
+        text_fit(name, sizeof group->facts[index].name, "%.30s (%s)", status->moniker,
+                 group->list.urls[index].shown);
+        stranger_disarm_text(name);
+    }
     witness_note_own_node(group->agent, status->node_id);
     identify_members(group);
 }
@@ -139,24 +148,35 @@ static void take_status(struct agent_group *group, const struct group_probe *pro
     } else {
         (void)text_shown(fault->text, facts->why, sizeof facts->why);
     }
+    facts->is_version_current &= look.claim >= GROUP_BEHIND;
     group_see_member(&group->rule, probe->member, &look);
+}
+
+static void take_version(struct agent_group *group, uint32_t index, const json_t *result)
+{
+    struct member_facts *facts = &group->facts[index];
+    text_fit(facts->version, sizeof facts->version, "%s",
+             in_text(json_object_get(result, "response"), "version"));
+    facts->is_version_current = true;
+    group->rule.members[index].version = *facts->version ? text_hash(facts->version) : 0;
 }
 
 static void take_peers(struct agent_group *group, const struct group_probe *probe,
                        const json_t *result)
 {
     struct group_member *member = &group->rule.members[probe->member];
-    const json_t *peers = json_object_get(result, "peers"), *peer;
+    json_t *peers = reply_list_peer_ids(result), *peer;
     size_t index;
     member->peers = 0;
-    member->peers_asked.ms = json_is_array(peers) || json_is_null(peers) ? probe->asked.ms : 0;
+    member->peers_asked.ms = peers ? probe->asked.ms : 0;
     json_array_foreach(peers, index, peer)
     {
-        const char *id = in_text(json_object_get(peer, "node_info"), "id");
+        const char *id = json_string_value(peer);
         for (uint32_t i = 0; *id && i < group->rule.terms.count; i++)
             if (strcmp(id, group->facts[i].status.node_id) == 0)
                 member->peers |= UINT32_C(1) << i;
     }
+    json_decref(peers);
 }
 
 static void on_answered(void *owner, void *subject, const struct rpc_http_answer *answer)
@@ -171,8 +191,12 @@ static void on_answered(void *owner, void *subject, const struct rpc_http_answer
         take_status(group, probe, answer, result, &fault);
     else if (probe->kind == PROBE_PEERS)
         take_peers(group, probe, result);
+    else if (probe->kind == PROBE_VERSION && answer->status != 0)
+        take_version(group, probe->member, result);
     else if (result)
         witness_take_member_peers(group->agent, result);
+    group_see_links(&group->rule);
+    group_compare_versions(group->agent);
     json_decref(reply);
     group->looked(group->agent);
 }
@@ -196,16 +220,21 @@ static void send_probe(struct agent_group *group, uint32_t member, enum probe_ki
     (void)rpc_http_send(group->http, &request, probe);
 }
 
-/* Returns whether a sentry has to know this member's peers: those of each validator, and its own
+/* Returns whether this node has to know the member's peers: those of each validator, and a sentry's own
  * while a validator does not tell. */
 static bool needs_peers_of(const struct group_watch *rule, uint32_t member)
 {
-    if (rule->self == GROUP_NOBODY || rule->members[rule->self].is_validator)
+    if (rule->self == GROUP_NOBODY)
         return false;
     for (uint32_t i = 0; member == rule->self && i < rule->terms.count; i++)
         if (rule->members[i].is_validator && rule->members[i].health < GROUP_BEHIND)
             return true;
     return rule->members[member].is_validator;
+}
+
+static bool has_lost_link(const struct group_watch *rule, uint32_t validator)
+{
+    return (rule->members[validator].had_peers & ~rule->members[validator].peers) != 0;
 }
 
 /* A list of peers can be long, so it is asked for each second only while it decides. */
@@ -218,10 +247,12 @@ void group_look_now(struct agent_group *group)
         struct instant asked = group->facts[i].probes[PROBE_PEERS].asked;
         bool is_due = is_in_window || rule->members[i].peers_asked.ms == 0 ||
                       instant_since(group_now(), asked) >= PEERS_MS ||
-                      group->told.reason == GROUP_WAIT_LINK;
+                      group->told.reason == GROUP_WAIT_LINK || has_lost_link(rule, i);
         send_probe(group, i, PROBE_STATUS);
         if (is_due && needs_peers_of(rule, i))
             send_probe(group, i, PROBE_PEERS);
+        if (rule->members[i].health >= GROUP_BEHIND && !group->facts[i].is_version_current)
+            send_probe(group, i, PROBE_VERSION);
     }
 }
 
@@ -259,6 +290,18 @@ static void warn_of_unlisted_role(struct agent_group *group)
               group->list.urls[rule->self].shown);
 }
 
+/* Tells the trial since when this sentry is in sync without the link that it had before its turn. */
+static void report_own_link(struct agent_group *group)
+{
+    const struct group_watch *rule = &group->rule;
+    int64_t *since_ms = &group->agent->node.unlinked_ms;
+    if (rule->self == GROUP_NOBODY || !rule->members[rule->self].is_cut || group->was_cut ||
+        rule->members[GROUP_OWN].health != GROUP_IN_SYNC)
+        *since_ms = 0;
+    else if (*since_ms == 0)
+        *since_ms = zclock_mono();
+}
+
 static void on_tick(void *owner)
 {
     struct agent_group *group = owner;
@@ -266,6 +309,7 @@ static void on_tick(void *owner)
     group_see_chain(&group->rule, height_at(guard_chain_height_without_group(group->agent)),
                     group_now());
     witness_chain(group);
+    report_own_link(group);
     warn_of_unlisted_role(group);
     group_look_now(group);
     group->looked(group->agent);

@@ -15,6 +15,7 @@ void guard_close(struct agent *agent)
         guard_save_trial(agent);
     guard_close_signing(agent);
     guard_close_key(agent);
+    guard_forget_version_name(agent);
     node_log_close(&agent->guard.cause.log);
 }
 

@@ -183,13 +183,20 @@ uint32_t guard_read_double_sign_check(const struct agent *agent);
  * receives how long they should take. */
 uint64_t guard_count_early_blocks(const struct agent *agent, int64_t *ms);
 
+/* --- version_name.c --- */
+
+/* Returns what the binary of this version prints for `version`: NULL while it is being asked, and ""
+ * if it cannot be. It is asked once, until the answer is forgotten. */
+const char *guard_ask_version_name(struct agent *agent, const char *version);
+void guard_forget_version_name(struct agent *agent);
+
 /* --- running.c --- */
 
 /* Notes which executable runs, now and then between two changes, or `at_once` as one begins. */
 void guard_note_running_binary(struct agent *agent, bool at_once);
 /* Returns a sentence if the node still runs that executable, although `version` is a different one
  * and was installed since. Returns NULL if it does not, or if that cannot be seen. */
-const char *guard_find_ignored_install(const struct agent *agent, const char *version);
+const char *guard_find_ignored_install(struct agent *agent, const char *version);
 
 /* --- trial_file.c --- */
 

@@ -1,5 +1,6 @@
 /* Observes which executable the node runs (invariant `runs-installed`). An install has failed if
- * the very file of the previous version still runs, and the new version is a different one. Whatever
+ * the very file of the previous version still runs, and the new version is a different one; or if
+ * the node reports the previous version, and the new binary names a different one. Whatever
  * cannot be seen is no reason to go back. */
 #include <stdio.h>
 #include <string.h>
@@ -9,6 +10,8 @@
 #include "node/guard/guard.h"
 #include "node/home/cosmovisor.h"
 #include "node/home/places.h"
+#include "node/base/json_value.h"
+#include "proto/base/text.h"
 
 #define LOOK_MS 30000
 #define PROC_PATH_MAX 32
@@ -54,12 +57,46 @@ static bool is_different_file(const struct agent *agent, const char *version)
            wanted.st_size != running.st_size;
 }
 
+static void on_version_reported(void *owner, const struct rpc_answer *answer)
+{
+    struct guard_naming *naming = owner;
+    const json_t *info =
+        answer->outcome == RPC_OK ? json_object_get(answer->result, "response") : NULL;
+    naming->ticket = 0;
+    naming->is_reported = answer->outcome != RPC_FAILED;
+    text_fit(naming->reported, sizeof naming->reported, "%s", in_text(info, "version"));
+}
+
+/* Asks each run of the node once for its version, if the operator's commands install it. */
+static void follow_reported_version(struct agent *agent)
+{
+    struct guard_naming *naming = &agent->guard.naming;
+    if (!agent->guard.progress.answers || agent->node.step != STEP_NONE)
+        naming->is_reported = false;
+    else if (!naming->is_reported && naming->ticket == 0 && runtime_traits(agent->runtime)->reinit)
+        naming->ticket = rpc_call(agent->rpc, "abci_info", NULL, 0, on_version_reported, naming);
+}
+
+static bool reports_previous_version(struct agent *agent, const char *version)
+{
+    const struct guard_naming *naming = &agent->guard.naming;
+    if (!naming->is_reported || !*naming->reported ||
+        strcmp(naming->reported, naming->reported_before) != 0)
+        return false;
+    const char *name = guard_ask_version_name(agent, version);
+    return name && version_name_differs(name, naming->reported);
+}
+
 void guard_note_running_binary(struct agent *agent, bool at_once)
 {
     struct guard_trial *trial = &agent->guard.trial;
-    bool is_due = zclock_mono() - trial->looked_ms >= LOOK_MS && agent->guard.progress.answers &&
-                  trial->record.stage == TRIAL_NONE && !agent_is_upgrading(agent);
-    if (!at_once && !is_due)
+    struct guard_naming *naming = &agent->guard.naming;
+    bool is_calm = agent->guard.progress.answers && trial->record.stage == TRIAL_NONE &&
+                   !agent_is_upgrading(agent);
+    follow_reported_version(agent);
+    if (at_once || is_calm)
+        memcpy(naming->reported_before, naming->reported, sizeof naming->reported);
+    if (!at_once && (!is_calm || zclock_mono() - trial->looked_ms < LOOK_MS))
         return;
     uint64_t running = fingerprint_running(agent);
     trial->looked_ms = zclock_mono();
@@ -67,11 +104,14 @@ void guard_note_running_binary(struct agent *agent, bool at_once)
         trial->record.ran_before = running;
 }
 
-const char *guard_find_ignored_install(const struct agent *agent, const char *version)
+const char *guard_find_ignored_install(struct agent *agent, const char *version)
 {
     uint64_t before = agent->guard.trial.record.ran_before;
-    if (!*version || before == 0 || requests_is_forced(&agent->owner.requests, version) ||
-        fingerprint_running(agent) != before)
+    if (!*version || requests_is_forced(&agent->owner.requests, version))
+        return NULL;
+    if (reports_previous_version(agent, version))
+        return "the node still reports the previous version: check your reinit, or pass --force if that is right";
+    if (before == 0 || fingerprint_running(agent) != before)
         return NULL;
     if (runtime_traits(agent->runtime)->takes_image)
         return "the container still starts the previous binary from its volume: replace it there, "

@@ -13,9 +13,11 @@
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/home/upgrade_info.h"
+#include "proto/base/text.h"
 
 #define SAVE_MS 5000
-#define LAG_MAX 2 /* as the core has it */
+#define UNLINKED_MS 180000 /* CometBFT dials a persistent peer every 5 s at first */
+#define LAG_MAX 2          /* as the core has it */
 
 /* --- facts about the trial --- */
 
@@ -122,9 +124,11 @@ void guard_drop_trial(struct agent *agent)
 void guard_note_switch(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
-    if (record->has_switched && record->stage == TRIAL_NONE)
+    uint64_t version = text_hash(runtime_target(agent->runtime));
+    if (record->has_switched && record->switched_to == version && record->stage == TRIAL_NONE)
         return;
     record->has_switched = true;
+    record->switched_to = version;
     set_trial_stage(agent, TRIAL_NONE);
 }
 
@@ -204,6 +208,7 @@ static void begin_change(struct agent *agent)
         if (!runtime_has_backup(agent->runtime)) /* as after a plain restart: one is made now */
             guard_note_health(agent);
         guard_reinstate_budget(agent);
+        guard_note_running_binary(agent, true);
     } else if (record->stage == TRIAL_BEGUN && !record->is_waived &&
                agent->core.memory.attempts == 0) {
         guard_reinstate_budget(agent); /* the request can have replaced one that waived it */
@@ -317,10 +322,11 @@ void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok)
 {
     struct trial_record *record = &agent->guard.trial.record;
     bool returns = record->stage == TRIAL_RETURNING;
+    agent->guard.naming.is_reported = false;
     if (step != STEP_START) /* that is asked for again and again while a node is silent */
         reset_evidence(agent);
     if (ok && step == STEP_REINIT && record->has_switched && *record->version &&
-        guard_is_on_trial(agent)) {
+        text_hash(record->version) != record->switched_to && guard_is_on_trial(agent)) {
         record->has_switched = false; /* only now do the operator's commands lead back to it */
         guard_save_trial(agent);
     }
@@ -532,6 +538,15 @@ static enum verdict judge_version(struct agent *agent, const struct verdict_sigh
     return trial->is_proven ? VERDICT_PASSED : verdict_judge(&account, &trial->evidence, sight);
 }
 
+/* Returns a sentence if the new version is of no use however well it follows the chain, or NULL. */
+static const char *find_defect(struct agent *agent, int64_t limit_ms)
+{
+    int64_t cut_ms = agent->node.unlinked_ms;
+    if (cut_ms != 0 && zclock_mono() - cut_ms >= (limit_ms < UNLINKED_MS ? limit_ms : UNLINKED_MS))
+        return "with it, this sentry had no connection to its validator";
+    return guard_find_ignored_install(agent, agent->guard.trial.record.version);
+}
+
 void guard_judge_trial(struct agent *agent, struct coord_node *node)
 {
     struct guard_trial *trial = &agent->guard.trial;
@@ -554,11 +569,10 @@ void guard_judge_trial(struct agent *agent, struct coord_node *node)
             record_failure_reason(agent, VERDICT_OVER_BUDGET);
         return;
     }
-    const char *ignored =
-        has_other_version(agent) ? guard_find_ignored_install(agent, trial->record.version) : NULL;
-    if (ignored) {
+    const char *defect = has_other_version(agent) ? find_defect(agent, sight.limit_ms) : NULL;
+    if (defect) {
         node->stalled = node->overdue = true;
-        text_fit(agent->node.failure, sizeof agent->node.failure, "%s", ignored);
+        text_fit(agent->node.failure, sizeof agent->node.failure, "%s", defect);
         return;
     }
     trial->verdict = judge_version(agent, &sight);

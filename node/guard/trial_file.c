@@ -43,6 +43,7 @@ static void parse_trial_record(const json_t *kept, struct trial_record *record)
         .wants_return = in_bool(kept, "wants_return"),
         .last_height = (uint64_t)in_number(kept, "upgrade_height"),
         .was_upgrade_due = in_bool(kept, "upgrade_due"),
+        .switched_to = in_fingerprint(kept, "switched_to"),
         .has_switched = in_bool(kept, "switched")};
     for (enum trial_stage stage = TRIAL_NONE; stage <= TRIAL_RETURNING; stage++)
         if (strcmp(in_text(kept, "stage"), stages[stage]) == 0)
@@ -63,7 +64,7 @@ static json_t *build_trial_json(const struct agent *agent)
         json_array_append_new(failed, json_text(record->failed[i]));
     return json_pack(
         "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, s:o, s:I, s:b,"
-        " s:i, s:o, s:b, s:b, s:b, s:o, s:o}",
+        " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o}",
         "version", 1, "stage", stages[record->stage], "target", json_text(record->version),
         "budget", account->budget == VERDICT_NO_BUDGET ? NULL : json_number(account->budget),
         "missed", json_number(account->missed), "share_before", (int)account->share_before,
@@ -77,7 +78,7 @@ static json_t *build_trial_json(const struct agent *agent)
         json_number(record->given_up_at.n), "started", record->has_started, "upgrade_due",
         record->was_upgrade_due, "unrestored", record->is_unrestored, "patched_at",
         json_number(agent->witnesses.patched_at), "ran_before",
-        json_fingerprint(record->ran_before));
+        json_fingerprint(record->ran_before), "switched_to", json_fingerprint(record->switched_to));
 }
 
 /* Passes the trial's stage and the node's earlier health to the runtime, which keeps the previous

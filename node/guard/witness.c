@@ -214,11 +214,12 @@ static void store_outside_peers(struct agent *agent, const json_t *dump, bool is
 
 static void record_peer_count(struct agent_witnesses *all, const json_t *answer)
 {
-    const json_t *peers = json_object_get(answer, "peers");
-    if (!json_is_array(peers) && !json_is_null(peers))
+    json_t *peers = reply_list_peer_ids(answer);
+    if (!peers)
         return;
     all->peer_count = (uint32_t)json_array_size(peers);
     all->counted_ms = zclock_mono();
+    json_decref(peers);
 }
 
 void witness_take_own_peers(struct agent *agent, const json_t *dump)

@@ -249,6 +249,30 @@ bool cosmovisor_find(struct cosmovisor *tree, const struct settings *settings, s
     return home_take(tree, home, fault) || fault_within(fault, "process.home");
 }
 
+bool cosmovisor_find_around(struct cosmovisor *tree, const char *binary)
+{
+    const char *folder = NULL;
+    for (const char *at = binary; (at = strstr(at, "/cosmovisor/")) != NULL; at++)
+        folder = at;
+    if (!folder)
+        return false;
+    *tree = (struct cosmovisor){.recase = true};
+    snprintf(tree->home, sizeof tree->home, "%.*s", (int)(folder - binary), binary);
+    return name_take(tree, strrchr(binary, '/') + 1, NULL);
+}
+
+bool cosmovisor_find_in_home(struct cosmovisor *tree, const char *home)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    *tree = (struct cosmovisor){.recase = true};
+    if (!home || !home_take(tree, home, NULL))
+        return false;
+    path_of(tree, COSMOVISOR_GENESIS "/bin", path);
+    DIR *LISTED folder = opendir(path);
+    const char *name = folder ? disk_next(folder) : NULL;
+    return name && name_take(tree, name, NULL) && !disk_next(folder);
+}
+
 /* --- what is there --- */
 
 /* The text of the link without slashes at its end; "" when there is none. */

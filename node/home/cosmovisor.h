@@ -45,6 +45,12 @@ MUST_CHECK bool cosmovisor_time(const char *variable, int64_t *ms, struct fault 
 MUST_CHECK bool cosmovisor_find(struct cosmovisor *tree, const struct settings *settings,
                                 struct fault *fault);
 
+/* Finds the tree in which this binary lies, if any. */
+bool cosmovisor_find_around(struct cosmovisor *tree, const char *binary);
+
+/* Finds the tree in this home, which can be NULL, by the name of its first version's binary. */
+bool cosmovisor_find_in_home(struct cosmovisor *tree, const char *home);
+
 /* Where a version lies in HOME/cosmovisor, or would: "upgrades/v1.6.0". False: it is none. */
 MUST_CHECK bool cosmovisor_folder(const struct cosmovisor *tree, const char *version,
                                   char out[COSMOVISOR_FOLDER_MAX]);

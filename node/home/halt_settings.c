@@ -124,14 +124,23 @@ static bool is_halt_reached(const struct settings *settings, uint64_t shown, uin
     return halted;
 }
 
-uint64_t halt_settings_read_height(const struct settings *settings)
+static uint64_t read_halt_setting(const struct settings *settings, const char *key)
 {
     const char *home = place_home(settings);
     char **words = split_node_args(settings);
-    uint64_t height =
-        home ? read_number_setting(home, get_binary_name(settings), words, "halt-height") : 0;
+    uint64_t number = home ? read_number_setting(home, get_binary_name(settings), words, key) : 0;
     free(words);
-    return height;
+    return number;
+}
+
+uint64_t halt_settings_read_height(const struct settings *settings)
+{
+    return read_halt_setting(settings, "halt-height");
+}
+
+uint64_t halt_settings_read_time(const struct settings *settings)
+{
+    return read_halt_setting(settings, "halt-time");
 }
 
 bool halt_settings_block_start(const struct settings *settings, uint64_t shown, struct fault *why)

@@ -16,6 +16,9 @@ bool halt_settings_block_start(const struct settings *settings, uint64_t shown, 
 /* Returns the height at which the node's settings will stop it; 0 for none. */
 uint64_t halt_settings_read_height(const struct settings *settings);
 
+/* Returns the Unix time at which they will stop it; 0 for none. */
+uint64_t halt_settings_read_time(const struct settings *settings);
+
 /* Reads halt-height from config/app.toml alone; 0 if it has none. Fails if the file cannot be read, or
  * this user could not change it. */
 MUST_CHECK bool halt_settings_read_file(const char *home, uint64_t *height, struct fault *fault);

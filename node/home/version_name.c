@@ -20,3 +20,25 @@ bool runtime_target_is_valid(const char *target)
     }
     return good && length < RUNTIME_TARGET_MAX && strcmp(target, VERSION_NAME_NONE) != 0;
 }
+
+/* Returns the first word that begins like 1.2, without what stands before its first digit. */
+static const char *find_version_number(const char *text, size_t *length)
+{
+    static const char digits[] = "0123456789";
+    for (const char *at = strpbrk(text, digits); at; at = strpbrk(at + 1, digits)) {
+        const char *end = at + strspn(at, digits);
+        *length = strcspn(at, " \t\r\n,;\"')@");
+        if (*end == '.' && strspn(end + 1, digits) > 0)
+            return at;
+    }
+    return NULL;
+}
+
+bool version_name_differs(const char *name, const char *reported)
+{
+    size_t length = 0, reported_length = 0;
+    const char *number = find_version_number(name, &length);
+    const char *reported_number = find_version_number(reported, &reported_length);
+    return number && reported_number &&
+           (length != reported_length || strncmp(number, reported_number, length) != 0);
+}

@@ -17,4 +17,8 @@ size_t version_name_char_size(char c);
  * RUNTIME_TARGET_MAX when percent-encoded, and is not "-". An empty text is valid. */
 bool runtime_target_is_valid(const char *target);
 
+/* Returns whether both texts have a version number, and not the same one: "simd v1.2.4" differs from
+ * "1.2.3", and "latest" from nothing. */
+bool version_name_differs(const char *name, const char *reported);
+
 #endif

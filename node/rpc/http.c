@@ -33,8 +33,12 @@ struct seat {
 
 static _Thread_local struct seat shared_seat;
 
+/* How the own node is reached, if the environment has a proxy for its name. */
+enum route { ROUTE_NONE, ROUTE_DIRECT, ROUTE_PROXY };
+
 struct rpc_transfer {
     struct rpc_http *http;
+    enum route route; /* which this transfer tries */
     CURL *easy;
     void *subject;
     void (*part)(void *owner, void *subject, const char *bytes, size_t size);
@@ -52,6 +56,7 @@ struct rpc_transfer {
 
 struct rpc_http {
     zloop_t *loop;
+    enum route route; /* which has worked */
     struct rpc_http_config config;
     rpc_http_done *done;
     void *owner;
@@ -290,6 +295,22 @@ static int64_t read_date(CURL *easy)
     return date > 0 ? date : 0;
 }
 
+/* Notes which route has worked. Returns true if the transfer has begun again, through the proxy. */
+static bool take_detour(struct rpc_http *http, struct rpc_transfer *transfer,
+                        const struct rpc_http_answer *answer)
+{
+    if (transfer->route == ROUTE_PROXY)
+        http->route = answer->status == 200 ? ROUTE_PROXY : ROUTE_NONE;
+    else if (transfer->route == ROUTE_DIRECT && !answer->unreached)
+        http->route = ROUTE_DIRECT;
+    if (transfer->route != ROUTE_DIRECT || http->route == ROUTE_DIRECT)
+        return false;
+    transfer->route = ROUTE_PROXY;
+    (void)curl_multi_remove_handle(http->multi, transfer->easy);
+    (void)curl_easy_setopt(transfer->easy, CURLOPT_PROXY, NULL);
+    return curl_multi_add_handle(http->multi, transfer->easy) == CURLM_OK;
+}
+
 static void finish(struct rpc_http *http, CURL *easy, CURLcode code)
 {
     struct rpc_transfer *transfer;
@@ -317,6 +338,8 @@ static void finish(struct rpc_http *http, CURL *easy, CURLcode code)
     (void)curl_easy_getinfo(easy, CURLINFO_PRETRANSFER_TIME_T, &sent_us);
     answer.unreached = answer.status == 0 && sent_us == 0;
     answer.was_delayed = answer.status == 0 && transfer->was_delayed;
+    if (take_detour(http, transfer, &answer))
+        return;
     learn_names(http, easy, code);
     answer.error = answer.status != 0 ? "" : explain(transfer, code, text);
     detach(http, transfer);
@@ -460,8 +483,14 @@ static struct rpc_transfer *take_transfer(struct rpc_http *http)
     return transfer;
 }
 
+static bool has_proxy(void)
+{
+    return getenv("http_proxy") || getenv("https_proxy") || getenv("HTTPS_PROXY") ||
+           getenv("all_proxy") || getenv("ALL_PROXY");
+}
+
 /* What its host is: the own node, an address and a name of the site are asked directly, a name with a dot through the proxy of the environment. */
-static void set_host(const struct rpc_http *http, CURL *easy,
+static void set_host(const struct rpc_http *http, struct rpc_transfer *transfer,
                      const struct rpc_http_request *request, long *name_ms)
 {
     const char *url = request->url->text;
@@ -469,17 +498,22 @@ static void set_host(const struct rpc_http *http, CURL *easy,
     host = host != NULL ? host + 3 : url;
     size_t size = strcspn(host, ":/");
     bool named = *host != '[' && strspn(host, "0123456789.") < size;
-    bool outside = !request->is_direct && named && memchr(host, '.', size) != NULL;
-    SET(easy, CURLOPT_PROXY, outside ? NULL : "");
+    bool has_dot = named && memchr(host, '.', size) != NULL;
+    transfer->route = ROUTE_NONE;
+    if (has_dot && request->is_direct && request->may_detour && has_proxy())
+        transfer->route = http->route == ROUTE_PROXY ? ROUTE_PROXY : ROUTE_DIRECT;
+    bool outside = has_dot && (!request->is_direct || transfer->route == ROUTE_PROXY);
+    SET(transfer->easy, CURLOPT_PROXY, outside ? NULL : "");
     *name_ms = named && http->config.unix_socket == NULL ? http->name_ms : 0;
 }
 
 /* curl counts the search for an address into both. */
-static void set_timeouts(const struct rpc_http *http, CURL *easy,
+static void set_timeouts(const struct rpc_http *http, struct rpc_transfer *transfer,
                          const struct rpc_http_request *request)
 {
+    CURL *easy = transfer->easy;
     long name_ms;
-    set_host(http, easy, request, &name_ms);
+    set_host(http, transfer, request, &name_ms);
     long timeout_ms =
         (long)(request->timeout_ms != 0 ? request->timeout_ms : http->config.timeout_ms);
     long connect_ms = (timeout_ms < CONNECT_MS ? timeout_ms : CONNECT_MS) + name_ms;
@@ -531,7 +565,7 @@ struct rpc_transfer *rpc_http_send(struct rpc_http *http, const struct rpc_http_
     SET(easy, CURLOPT_URL, request->url->text);
     SET(easy, CURLOPT_USERNAME, request->url->user);
     SET(easy, CURLOPT_PASSWORD, request->url->password);
-    set_timeouts(http, easy, request);
+    set_timeouts(http, transfer, request);
     set_method(easy, request);
     set_headers(transfer, request);
     CURLMcode code = curl_multi_add_handle(http->multi, easy);

@@ -62,7 +62,8 @@ struct rpc_http_request {
     const char *const *headers;
     /* The connection stands, and the request is sent next: from here on it may have been taken. NULL: nobody asks. */
     void (*leaves)(void *owner, void *subject);
-    bool is_direct;     /* never through the environment's proxy */
+    bool is_direct;     /* not through the environment's proxy, */
+    bool may_detour;    /* unless this client has never reached the host without it */
     int64_t timeout_ms; /* 0: the configuration's */
     /* NULL: the whole body is kept for the answer. Else the body of a reply with status 200 is handed out as it
      * arrives, without end, and timeout_ms is how long it may be silent (0: for ever). Drops nothing. */

@@ -156,6 +156,10 @@ struct reply_result reply_results_copy_one(const struct reply_results *reply, ui
 void reply_block_free_txs(struct reply_block *reply);
 void reply_results_free_bytes(struct reply_results *reply);
 
+/* Returns a new array with the node id of each connected peer in an answer to `net_info`, or NULL if that has no list.
+ * An id that is not given is "". */
+json_t *reply_list_peer_ids(const json_t *result);
+
 void reply_validators_destroy(struct reply_validators *reply);
 void reply_block_destroy(struct reply_block *reply);
 void reply_commit_destroy(struct reply_commit *reply);

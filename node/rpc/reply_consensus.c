@@ -42,26 +42,28 @@ static bool read_position(const struct field *state, struct reply_consensus *out
     return true;
 }
 
-/* Parses the twelve hex digits that start at *text and end at a blank or a brace, and moves past
+/* Parses the first twelve of the hex digits that start at *text and end at a blank or a brace, and moves past
  * them. */
 static bool take_fingerprint(const char **text, uint8_t bytes[REPLY_FINGERPRINT_SIZE])
 {
     const char *start = *text;
     *text += strcspn(start, " }");
-    return **text != '\0' && (size_t)(*text - start) == FINGERPRINT_DIGITS &&
+    return **text != '\0' && (size_t)(*text - start) >= FINGERPRINT_DIGITS &&
            hex_decode(start, FINGERPRINT_DIGITS, bytes, REPLY_FINGERPRINT_SIZE);
 }
 
 /* Parses the vote of the validator at `position`, which has to be for this height. */
 static bool parse_vote(const char *text, uint32_t position, int64_t height, struct reply_vote *vote)
 {
-    static const char opening[] = "Vote{";
+    static const char opening[] = "Vote{", label[] = "index=";
     int64_t number = 0;
     if (strcmp(text, "nil-Vote") == 0)
         return true;
     if (strncmp(text, opening, sizeof opening - 1) != 0)
         return false;
     text += sizeof opening - 1;
+    if (strncmp(text, label, sizeof label - 1) == 0)
+        text += sizeof label - 1;
     if (!take_number(&text, ':', position, position, &number) ||
         !take_fingerprint(&text, vote->voter) || *text != ' ')
         return false;

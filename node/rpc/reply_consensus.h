@@ -9,7 +9,7 @@
  *
  * Position i is validator i of that height's set. Here the first has voted for a block, the second
  * for no block, and no vote of the third was seen. What follows the block's hash differs between
- * versions, and is not read. */
+ * versions, and is not read. Sei writes "Vote{index=0:" and the whole address. */
 #ifndef STAGGER_NODE_RPC_REPLY_CONSENSUS_H
 #define STAGGER_NODE_RPC_REPLY_CONSENSUS_H
 

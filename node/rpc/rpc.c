@@ -195,6 +195,7 @@ static void begin_call(struct rpc *rpc, struct call *call, uint32_t endpoint)
         .size = call->size,
         .limit = &call->limit,
         .is_direct = endpoint == 0 && rpc->begins_with_own,
+        .may_detour = true,
         .timeout_ms = call->brief ? rpc->timeout_ms / BRIEF : 0,
     };
     call->sent_us = zclock_usecs();

@@ -61,11 +61,12 @@ struct query;
 struct rpc_config {
     const char *const *urls; /* http://host:port, https://..., tcp://host:port */
     uint32_t url_count;      /* 1 to RPC_ENDPOINTS_MAX */
-    bool begins_with_own;    /* the first is the operator's own node, which no proxy sees */
-    const char *ca_file;     /* NULL: the system's */
-    int64_t timeout_ms;      /* of one try, 0: 10,000 */
-    uint32_t in_flight_max;  /* 0: 16 */
-    size_t reply_max;        /* bytes, 0: 64 MB */
+    bool
+        begins_with_own; /* the first is the operator's own node, which is tried without a proxy first */
+    const char *ca_file;    /* NULL: the system's */
+    int64_t timeout_ms;     /* of one try, 0: 10,000 */
+    uint32_t in_flight_max; /* 0: 16 */
+    size_t reply_max;       /* bytes, 0: 64 MB */
 };
 
 enum rpc_outcome {

@@ -13,6 +13,7 @@
 #include "node/docker/docker.h"
 #include "node/setup/program.h"
 #include "node/setup/shell_words.h"
+#include "node/home/databases.h"
 
 #define TIMEOUT_MS 10000
 #define RPC_PORT "26657" /* CometBFT's own */
@@ -145,6 +146,39 @@ static bool find_mounted_home(const struct host *container, struct host_node *no
     return false;
 }
 
+/* Returns whether one of the container's processes holds the node's databases. */
+static bool holds_databases(struct engine *engine, const json_t *about,
+                            const struct host_node *node)
+{
+    char home[HOST_PATH_MAX], path[DOCKER_PATH_MAX];
+    const json_t *process;
+    size_t index;
+    host_resolve_path(engine->host, node->home, home);
+    int holder = node->runs && *node->home ? databases_find_holder(home) : 0;
+    bool holds =
+        holder > 0 && holder == json_integer_value(get_nested_value(about, "State", "Pid"));
+    snprintf(path, sizeof path, "/containers/%.80s/top", in_text(about, "Id"));
+    json_t *top = holder > 0 && !holds ? query_engine(engine, path) : NULL;
+    json_array_foreach(json_object_get(top, "Processes"), index, process)
+    {
+        holds = holds || strtol(in_list(process, 1), NULL, 10) == holder;
+    }
+    json_decref(top);
+    return holds;
+}
+
+/* Rates a container among those that mount one home. Each sign outweighs all that follow it. */
+static unsigned rate_likeness(struct engine *engine, const json_t *about,
+                              const struct host_node *node)
+{
+    const bool signs[] = {holds_databases(engine, about, node), json_array_size(node->args) > 0,
+                          *node->rpc != '\0', node->runs};
+    unsigned likeness = 0;
+    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++)
+        likeness = 2 * likeness + signs[i];
+    return likeness;
+}
+
 /* Adds the node in the inspected container `about` to `nodes`, if it has one. */
 static void add_container_node(struct engine *engine, const json_t *about, struct host_nodes *nodes)
 {
@@ -174,6 +208,7 @@ static void add_container_node(struct engine *engine, const json_t *about, struc
         find_published_url(about, node.listens, node.rpc);
     if (*node.home)
         map_home_to_host(&container, &node);
+    node.likeness = rate_likeness(engine, about, &node);
     host_nodes_add(engine->host, nodes, &node);
 }
 

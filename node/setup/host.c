@@ -281,8 +281,10 @@ static void merge_nodes(const struct host *host, struct host_node *known, struct
 {
     bool is_its_own = strcmp(known->unit, node->unit) == 0, replaces = false;
     bool below = node->pid && node->keeper == known->keeper;
-    if (node->keeper == KEEPER_UNIT && known->keeper == KEEPER_PROCESS &&
-        (is_its_own || !*known->unit) && (is_its_own || !host_has_systemd(host))) {
+    if (node->keeper == KEEPER_CONTAINER && known->keeper == KEEPER_CONTAINER) {
+        replaces = node->likeness > known->likeness;
+    } else if (node->keeper == KEEPER_UNIT && known->keeper == KEEPER_PROCESS &&
+               (is_its_own || !*known->unit) && (is_its_own || !host_has_systemd(host))) {
         replaces = true;
         node->runs = known->runs;
         node->by_agent = known->by_agent;

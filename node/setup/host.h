@@ -87,8 +87,9 @@ struct host_node {
     bool cosmovisor;            /* it runs between the supervisor and the node */
     bool runs, by_agent;        /* by_agent: an agent has started it (driver process) */
     bool has_open_databases;
-    pid_t pid;                     /* 0: not known */
-    char unit[HOST_WORD_MAX];      /* "dcld.service" */
+    unsigned likeness;        /* of a container to one in which the node runs, and not a sidecar */
+    pid_t pid;                /* 0: not known */
+    char unit[HOST_WORD_MAX]; /* "dcld.service" */
     char container[HOST_WORD_MAX]; /* its name */
     char service[HOST_WORD_MAX];   /* of Docker Compose; "" for none */
     const char *engine;            /* its socket, where that is none of Docker's; NULL */

@@ -12,6 +12,7 @@
 #include "node/runtime/runtime.h"
 #include "node/home/signing_state.h"
 #include "node/runtime/node_progress.h"
+#include "node/home/cosmovisor.h"
 
 struct agent;
 
@@ -147,6 +148,7 @@ struct trial_record {
     uint64_t last_height; /* of an upgrade, after which no version returns; 0: none is known */
     bool was_upgrade_due; /* its plan still stood at that height, or the node has halted there */
     bool has_switched;    /* the latest version that the agent knows of was installed at a height */
+    uint64_t switched_to; /* a hash of that version's name */
     char failed[GUARD_FAILED_MAX][RUNTIME_TARGET_MAX]; /* versions, the latest first */
 };
 
@@ -167,7 +169,18 @@ struct guard_trial {
     bool is_proven;  /* by those */
 };
 
+/* What the binary of a patch calls itself, and which version the node reports. */
+struct guard_naming {
+    char version[RUNTIME_TARGET_MAX], name[RUNTIME_TARGET_MAX];
+    struct ready *ready; /* while that binary is being asked */
+    struct cosmovisor tree;
+    char reported[64], reported_before[64]; /* by its present run, and before the change; or "" */
+    bool is_reported;
+    uint64_t ticket;
+};
+
 struct guard_state {
+    struct guard_naming naming;
     struct guard_progress progress;
     struct guard_cause cause;
     struct guard_signing signing;

@@ -54,9 +54,29 @@ void agent_mark_crash_point(struct agent *agent)
 
 /* --- the log and the status --- */
 
+static bool differ_only_in_numbers(const char *one, const char *other)
+{
+    for (;; one++, other++) {
+        one += strspn(one, "0123456789");
+        other += strspn(other, "0123456789");
+        if (!*one || *one != *other)
+            return *one == *other;
+    }
+}
+
+/* Returns whether the newer half of the kept lines has this sentence often enough. */
+static bool is_repetition(const struct agent_log *log, const char *text)
+{
+    uint32_t count = 0;
+    for (uint64_t back = 1; back <= log->line_count && back <= AGENT_LOG_LINES_MAX / 2; back++)
+        count += differ_only_in_numbers(
+            text, log->lines[(log->line_count - back) % AGENT_LOG_LINES_MAX].text);
+    return count >= AGENT_LOG_REPEATS_MAX;
+}
+
 void agent_say(struct agent *agent, enum coord_level level, const char *format, ...)
 {
-    struct agent_log_line *line = &agent->log.lines[agent->log.line_count++ % AGENT_LOG_LINES_MAX];
+    struct agent_log_line said, *line = &said;
     agent_mark_crash_point(agent); /* sending and the runtime log each of their steps here */
     va_list list;
     va_start(list, format);
@@ -66,6 +86,9 @@ void agent_say(struct agent *agent, enum coord_level level, const char *format, 
     line->at = agent_now();
     line->level = level;
     line->height = agent->node.facts.height;
+    /* A node that stays down must not push the turn in which it has failed out of `explain`. */
+    if (agent->guard.progress.answers || !is_repetition(&agent->log, line->text))
+        agent->log.lines[agent->log.line_count++ % AGENT_LOG_LINES_MAX] = said;
     if (agent->config.say &&
         level >= (enum coord_level)settings_choice(agent->settings, SETTING_AGENT_LOG))
         agent->config.say(agent->config.owner, level, line->text);

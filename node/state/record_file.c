@@ -14,28 +14,23 @@ static const struct {
                               [RECORD_HEIGHT] = {"height", "height.json"},
                               [RECORD_AGREED] = {"agreed", "agreed.json"}};
 
-/* Reads a file into `content`: an object, NULL if it is missing, or else JSON false. Fails if it
- * cannot be read now, since it might be whole. */
-static bool read_object(const char *dir, const char *name, json_t **content, struct fault *fault)
+/* Returns a file's content: an object, NULL if it is missing, or else JSON false. */
+static json_t *read_object(const char *dir, const char *name)
 {
     char text[SIZE_LIMIT];
     size_t size = 0;
     bool is_missing = false;
-    bool is_read = file_load(dir, name, text, sizeof text, &size, &is_missing, fault);
-    *content = is_read ? json_loadb(text, size, 0, NULL) : NULL;
-    if (!is_missing && !json_is_object(*content)) {
-        json_decref(*content);
-        *content = json_false();
-    }
-    return is_read || is_missing || fault_within(fault, name);
+    bool is_read = file_load(dir, name, text, sizeof text, &size, &is_missing, NULL);
+    json_t *content = is_read ? json_loadb(text, size, 0, NULL) : NULL;
+    if (is_missing || json_is_object(content))
+        return content;
+    json_decref(content);
+    return json_false();
 }
 
 static json_t *load_earlier_file(const char *dir, enum record_part part)
 {
-    json_t *content = NULL;
-    if (parts[part].earlier_file)
-        (void)read_object(dir, parts[part].earlier_file, &content, NULL);
-    return content;
+    return parts[part].earlier_file ? read_object(dir, parts[part].earlier_file) : NULL;
 }
 
 json_t *record_load_part(const char *dir, enum record_part part)
@@ -43,7 +38,7 @@ json_t *record_load_part(const char *dir, enum record_part part)
     json_t *file, *value = load_earlier_file(dir, part);
     if (value)
         return value;
-    (void)read_object(dir, RECORD_FILE, &file, NULL);
+    file = read_object(dir, RECORD_FILE);
     value = json_incref(json_is_false(file) ? file : json_object_get(file, parts[part].key));
     json_decref(file);
     return value;
@@ -69,11 +64,7 @@ static bool remove_earlier_file(const char *dir, enum record_part part, struct f
 
 bool record_save_part(const char *dir, enum record_part part, json_t *value, struct fault *fault)
 {
-    json_t *file;
-    if (!read_object(dir, RECORD_FILE, &file, fault)) {
-        json_decref(value);
-        return false;
-    }
+    json_t *file = read_object(dir, RECORD_FILE);
     if (!json_is_object(file))
         file = create_record(file != NULL);
     if (value)

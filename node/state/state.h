@@ -42,6 +42,7 @@
 #include "node/base/shell.h"
 
 #define AGENT_LOG_LINES_MAX 256 /* log lines kept for `explain` */
+#define AGENT_LOG_REPEATS_MAX 8 /* of one sentence among them, while the node is down */
 #define AGENT_TX_MAX 4096       /* bytes; the agent's own take a few hundred */
 #define AGENT_WARNED_MAX 16
 
@@ -191,6 +192,8 @@ struct agent_node {
     bool fails;                        /* a binary that it needs fails, and is being retried */
     /* The version of an upgrade that this node has missed; "": none. */
     char missed[RUNTIME_TARGET_MAX];
+    /* Since when this sentry lacks the link to its validator that it had before its turn; or 0. */
+    int64_t unlinked_ms;
     int64_t gone_ms; /* since when it should answer and does not; 0: it answers */
     /* zclock_mono() of a successful STOP, while it is checked that the node is down; 0: none. */
     int64_t stopped_ms;

@@ -22,6 +22,18 @@ static void report_proposal(const struct chain_facts *facts, const struct query_
         concern->once = true;
 }
 
+static void report_signal(const struct chain_proposals *proposals, struct concerns *all)
+{
+    char about[MESSAGE_ABOUT_MAX], text[PROPOSALS_TEXT_MAX];
+    if (!proposals_describe_signal(proposals, text))
+        return;
+    snprintf(about, sizeof about, "version %" PRIu64, proposals->signal.version);
+    struct concern *concern =
+        concern_add(all, MESSAGE_PROPOSAL, MESSAGE_INFO, about, 0, "%s", text);
+    if (concern)
+        concern->once = true;
+}
+
 static void check_handwritten_plan(const struct agent *agent, struct concerns *all)
 {
     struct cosmovisor tree;
@@ -42,11 +54,8 @@ void concerns_check_proposals(const struct agent *agent, struct concerns *all)
     check_handwritten_plan(agent, all);
     if (!proposals || !proposals->is_current)
         return;
-    concern_mark_known(all, MESSAGE_PROPOSAL, true);
-    for (uint32_t i = proposals->count; i-- > 0 && listed < LISTED_MAX;) {
-        if (proposals_find_successor(proposals, &proposals->list[i]))
-            continue;
+    concern_mark_known(all, MESSAGE_PROPOSAL, !*proposals->trouble || proposals->height > 0);
+    report_signal(proposals, all);
+    for (uint32_t i = proposals->count; i-- > 0 && listed < LISTED_MAX; listed++)
         report_proposal(facts, &proposals->list[i], all);
-        listed++;
-    }
 }

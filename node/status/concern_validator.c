@@ -354,7 +354,8 @@ static bool is_known_to_sign(const struct agent *agent)
         return false;
     if (chain == VERDICT_CHAIN_IDLES)
         return status_node_answers(agent);
-    return agent->follow.block_seen_ms > 0 && chain == VERDICT_CHAIN_MOVES &&
+    return !agent->alarm.is_silent && agent->follow.block_seen_ms > 0 &&
+           chain == VERDICT_CHAIN_MOVES &&
            guard_chain_height(agent) <= view_head(agent_view(agent)).n + CONCERN_BEHIND_BLOCKS &&
            !(agent_get_own_node(agent)->catching_up &&
              agent_get_own_node(agent)->latest.n >= view_head(agent_view(agent)).n);

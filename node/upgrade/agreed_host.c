@@ -72,6 +72,10 @@ bool agreed_check_host(const struct agent *agent, const struct agreed_record *re
                          "the node's flag --halt-height or its variable ending in _HALT_HEIGHT "
                          "overrules app.toml, and the agent can neither set nor remove it: take it "
                          "out of what starts the node, and restart that");
+    if (halt_settings_read_time(agent->settings) > 0)
+        return fault_set(
+            fault,
+            "the node has a halt-time, and a halt at that time could be taken for the agreed height: set halt-time = 0 in app.toml, or remove its flag or variable");
     if (record->stage == AGREED_HALTED) /* the sooner it is switched, the less a restart can do */
         return true;
     if (!keeper->is_known || keeper->can_change || !agreed_fears_restarts(record, keeper))

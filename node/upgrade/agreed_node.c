@@ -240,14 +240,24 @@ static bool has_height_come(const struct agent *agent)
            node_height_estimate_head(agent) >= record->plan.height;
 }
 
+/* Returns whether the plan's height could not have come since the node's last block, even at twice the pace. */
+static bool is_height_out_of_reach(const struct agent *agent)
+{
+    const struct node_height *node = &agent->upgrade->node;
+    return node->stored > 0 &&
+           node->stored + node_height_bound_missed_blocks(agent, upgrade_now(agent)) <
+               agent->upgrade->agreed->record.plan.height;
+}
+
 bool agreed_has_exited_silently(const struct agent *agent)
 {
-    if (!agent->runtime || agent->node.step != STEP_NONE || runtime_falls(agent->runtime) == 0 ||
+    if (!agent->runtime || agent->node.step != STEP_NONE ||
+        (runtime_falls(agent->runtime) == 0 && !runtime_has_exited(agent->runtime)) ||
         runtime_health(agent->runtime) == RUNTIME_UP ||
         !has_loaded_plan(&agent->upgrade->agreed->record))
         return false;
     bool is_unknown = (!agent_is_ready(agent) || agent->upgrade->node.is_catching_up) &&
-                      !agent->node.facts.has_logged_failure;
+                      !agent->node.facts.has_logged_failure && !is_height_out_of_reach(agent);
     return (is_unknown || has_height_come(agent)) && agreed_is_halt_unlogged(agent);
 }
 

@@ -436,21 +436,38 @@ static bool is_attempt_installed(const struct attempt_work *work)
     return read_attempt_number(work->attempt->plan, work->data) == (int)work->attempt->rung.attempt;
 }
 
+/* Fails if the node has databases that someone else has put in place of the attempt's, as from a snapshot. */
+static bool check_data_can_go(const struct attempt_work *work)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    snprintf(path, sizeof path, "%s/application.db", work->data);
+    return work->attempt->is_fresh || access(path, F_OK) != 0 ||
+           fault_set(
+               work->fault,
+               "%.200s has been replaced by hand; `stagger upgrade retry` removes it, and starts from the genesis",
+               work->data);
+}
+
 /* Adds the steps that replace the node's data by those in the attempt's `folder`, which are made again
  * if they have been used. The chain's original data stay as halt/; those of an attempt are removed. */
 static bool plan_data(const struct attempt_work *work, const char *folder, struct swap *swap)
 {
     char data[COSMOVISOR_PATH_MAX], aside[COSMOVISOR_PATH_MAX];
-    struct ladder_signed own = work->attempt->own;
+    struct ladder_signed own = work->attempt->own, present;
     snprintf(data, sizeof data, "%.4000s/data", folder);
     snprintf(aside, sizeof aside, "%s/%s", work->store,
              are_halt_data_aside(work) ? "left" : "halt");
-    if (read_attempt_number(work->attempt->plan, data) < 0 &&
-        (!remove_from_upgrade_folder(work, data + strlen(work->store) + 1) ||
-         !build_attempt_data(work, folder)))
+    bool is_used = read_attempt_number(work->attempt->plan, data) < 0;
+    bool is_replaced = is_used && are_halt_data_aside(work) &&
+                       read_attempt_number(work->attempt->plan, work->data) < 0;
+    if (is_replaced && !check_data_can_go(work))
         return false;
-    if (is_attempt_installed(work))
-        (void)read_signing_state(work->data, &own);
+    if (is_used && (!remove_from_upgrade_folder(work, data + strlen(work->store) + 1) ||
+                    !build_attempt_data(work, folder)))
+        return false;
+    if ((is_replaced || is_attempt_installed(work)) && read_signing_state(work->data, &present) &&
+        ladder_signed_after(present, own))
+        own = present;
     if (access(work->data, F_OK) == 0)
         swap_add(swap, SWAP_OUT, work->data, aside);
     swap_add(swap, SWAP_IN, data, work->data);

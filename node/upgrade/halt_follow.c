@@ -49,6 +49,8 @@ static void report_first_height(struct halt *halt, uint32_t endpoint, uint64_t f
     event.shown.first = height_at(first);
     event.shown.is_new_id = is_new_id;
     event.shown.stored = height_at(halt->agent->upgrade->node.stored);
+    if (event.shown.stored.n == 0) /* the node has not answered since the agent's start */
+        event.shown.stored = halt->agent->found.head;
     event.shown.missed = node_height_bound_missed_blocks(halt->agent, before.plan.time);
     halt->event(halt, event);
     if (halt->core.memory.left > before.left)

@@ -159,7 +159,7 @@ static void end_trial(struct agent *agent)
 
 /* Returns a sentence if the previous binary has run past an agreed height, or NULL. At a voted one it
  * cannot, unless it has the upgrade too. */
-static const char *find_ignored_install(const struct agent *agent)
+static const char *find_ignored_install(struct agent *agent)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     if (!agent->runtime || !agreed_is_plan(agreed_summarize(agent).record, &at_height->trial.plan))

@@ -96,8 +96,27 @@ static const struct upgrade_image *find_image(const struct agent *agent, const c
     return image->state != READY_NOTHING && strcmp(image->upgrade, name) == 0 ? image : NULL;
 }
 
+/* Returns the readiness of a version for a cosmovisor inside the container, which follows a plan by
+ * itself. READY_NOTHING means that the image decides: there is none, or an entry point fills its folders. */
+static enum ready_state find_in_inner_tree(const struct agent *agent, const char *name)
+{
+    struct cosmovisor tree = {.home = ""};
+    uint64_t agreed = agent->node.agreed.height;
+    if (!agent->runtime || !*name ||
+        (agreed > 0 && agreed == agent->upgrade->at_height.plan.height))
+        return READY_NOTHING;
+    const struct volume_binary binary = runtime_find_volume_binary(agent->runtime);
+    if (!cosmovisor_find_around(&tree, binary.path))
+        return READY_NOTHING;
+    if (ready_is_binary_installed(&tree, name))
+        return READY_OK;
+    return binary.predates_start ? READY_ABSENT : READY_NOTHING;
+}
+
 bool versions_is_present(const struct agent *agent, const char *name)
 {
+    if (find_in_inner_tree(agent, name) != READY_NOTHING)
+        return find_in_inner_tree(agent, name) == READY_OK;
     const struct next_binary *program = &agent->upgrade->program;
     if (get_kind(agent) == VERSIONS_AS_IMAGES) {
         const struct upgrade_image *image = find_image(agent, name);
@@ -234,6 +253,14 @@ bool versions_are_unseen(const struct agent *agent)
 enum ready_state versions_get_readiness(const struct agent *agent, const char **text)
 {
     const struct next_binary *program = &agent->upgrade->program;
+    enum ready_state inner = find_in_inner_tree(agent, program->name);
+    if (inner != READY_NOTHING) {
+        *text =
+            inner == READY_OK
+                ? "its binary is in the folder of the container's cosmovisor, which switches to it"
+                : "the container's cosmovisor lacks its binary in cosmovisor/upgrades on the volume";
+        return inner;
+    }
     if (get_kind(agent) == VERSIONS_AS_IMAGES) {
         const struct upgrade_image *image = image_watch_get(program->images);
         bool is_known = image->state != READY_NOTHING;
@@ -261,6 +288,8 @@ static bool has_folders(const struct next_binary *program)
 
 struct shell_line versions_advise(const struct agent *agent, const char *name)
 {
+    if (find_in_inner_tree(agent, name) != READY_NOTHING)
+        return SHELL_LINE("stagger", "upgrade", "prepare", "--name", name, "--file", "FILE");
     if (runtime_driver(agent->settings)->takes_image)
         return SHELL_LINE("stagger", "upgrade", "prepare", "--name", name, "--image", "IMAGE");
     if (get_kind(agent) == VERSIONS_IN_TREE || has_folders(&agent->upgrade->program))

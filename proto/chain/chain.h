@@ -76,6 +76,8 @@ struct chain_driver {
      * and joins. */
     const struct query_chain *query;
     enum chain_kind kind;
+    /* The query for an upgrade that validators have signalled, as on Celestia. It goes with CHAIN_PROPOSALS. */
+    const char *signal_path;
 
     /* The chain produces blocks even without transactions. */
     bool empty_blocks;

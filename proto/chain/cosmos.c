@@ -14,6 +14,7 @@ const struct chain_driver chain_cosmos = {
     .prefix = "cosmos",
     .query = &query_cosmos,
     .kind = CHAIN_OPEN,
+    .signal_path = "/celestia.signal.v1.Query/GetUpgrade",
     .empty_blocks = true,
     .watches_only = true,
     .other_keys = true,

@@ -46,7 +46,7 @@ void query_proposals(const struct query_proposals_page *page, struct query *quer
     Cosmos__PageRequest pagination = COSMOS__PAGE_REQUEST__INIT;
     pagination.key = bounded_bytes(page->key, page->key_size);
     pagination.limit = page->limit;
-    request.proposal_status = STATUS_VOTING;
+    pagination.reverse = true;
     request.pagination = &pagination;
     query_pack(query,
                page->gov == QUERY_GOV_V1 ? "/cosmos.gov.v1.Query/Proposals"
@@ -147,6 +147,35 @@ static bool convert_proposal(const Cosmos__GovProposal *from, struct query_propo
     return proposal->cancels || proposal->height > 0;
 }
 
+static void note_position(const Cosmos__GovProposal *proposal, struct query_proposals_page *page)
+{
+    bool is_open = proposal->status <= STATUS_VOTING;
+    page->is_descending = proposal->id < page->last;
+    page->last = proposal->id;
+    if (proposal->id > page->newest)
+        page->newest = proposal->id;
+    if (is_open && (page->oldest_open == 0 || proposal->id < page->oldest_open))
+        page->oldest_open = proposal->id;
+    page->finished_count = is_open ? 0 : page->finished_count + 1;
+    page->finished_s =
+        !is_open && proposal->voting_end_time ? proposal->voting_end_time->seconds : 0;
+}
+
+bool query_signal_read(const uint8_t *bytes, size_t size, struct query_signal *out,
+                       struct fault *fault)
+{
+    struct arena arena;
+    const Cosmos__QueryGetUpgradeResponse *reply =
+        query_unpack(&arena, &cosmos__query_get_upgrade_response__descriptor, bytes, size,
+                     "signalled upgrade", fault);
+    if (reply && reply->upgrade && reply->upgrade->upgrade_height > 0)
+        *out = (struct query_signal){reply->upgrade->app_version, reply->upgrade->upgrade_height};
+    else if (reply)
+        *out = (struct query_signal){.height = 0};
+    arena_end(&arena);
+    return reply != NULL;
+}
+
 bool query_proposals_read(const uint8_t *bytes, size_t size, struct query_proposals_page *page,
                           query_proposal_handler *found, void *owner, struct fault *fault)
 {
@@ -157,9 +186,11 @@ bool query_proposals_read(const uint8_t *bytes, size_t size, struct query_propos
         &arena, &cosmos__query_gov_proposals_response__descriptor, bytes, size, "proposals", fault);
     bool good = reply && query_count_check(reply->n_proposals, "proposals", fault) &&
                 query_next_key(reply->pagination, next.key, &next.key_size, "proposals", fault);
-    for (size_t i = 0; good && i < reply->n_proposals; i++)
+    for (size_t i = 0; good && i < reply->n_proposals; i++) {
+        note_position(reply->proposals[i], &next);
         if (convert_proposal(reply->proposals[i], &proposal))
             found(owner, &proposal);
+    }
     if (good)
         *page = next;
     arena_end(&arena);

@@ -30,9 +30,25 @@ struct query_proposals_page {
     uint32_t limit; /* how many proposals, of any kind, it can have */
     uint8_t key[QUERY_KEY_MAX];
     size_t key_size; /* 0: the first page; after query_proposals_read(), that there is no more */
+    /* What the pages have shown so far, of proposals of any kind. */
+    bool is_descending;      /* the node lists the newest first, as it does since SDK 0.43 */
+    uint64_t newest, last;   /* ids: the highest, and the one that was read last */
+    uint64_t oldest_open;    /* the lowest id in its deposit or voting period; 0: none */
+    uint32_t finished_count; /* since the last open one */
+    int64_t finished_s;      /* when the vote on the last of those has ended; 0: not known */
 };
 
-/* Builds the query for a page of the proposals in their voting period. */
+/* An upgrade whose height x/signal has fixed. The new binary also runs the blocks before it. */
+struct query_signal {
+    uint64_t version;
+    int64_t height; /* of the old version's last block; 0: there is none */
+};
+
+MUST_CHECK bool query_signal_read(const uint8_t *bytes, size_t size, struct query_signal *out,
+                                  struct fault *fault);
+
+/* Builds the query for a page of all proposals, newest first. x/gov has no index by status, so a filter
+ * would make the node decode its whole history, while it holds the lock that consensus needs. */
 void query_proposals(const struct query_proposals_page *page, struct query *query);
 
 typedef void query_proposal_handler(void *owner, const struct query_proposal *proposal);

@@ -10,6 +10,8 @@
 #define MILLION 1000000
 #define WINDOW_MAX (INT64_C(1) << 40)
 #define DIGITS_MAX 40
+#define INFOS_MAX                                                                                  \
+    200 /* in which an address is looked for: those from a chain's early days have none */
 
 void query_slashing(struct query *query)
 {
@@ -98,7 +100,7 @@ void query_missed_any(struct query *query)
 {
     Cosmos__QuerySigningInfosRequest request = COSMOS__QUERY_SIGNING_INFOS_REQUEST__INIT;
     Cosmos__PageRequest page = COSMOS__PAGE_REQUEST__INIT;
-    page.limit = 1;
+    page.limit = INFOS_MAX;
     request.pagination = &page;
     query_pack(query, "/cosmos.slashing.v1beta1.Query/SigningInfos", &request.base);
 }
@@ -111,12 +113,15 @@ bool query_missed_prefix(const uint8_t *bytes, size_t size, char prefix[BECH32_T
     Cosmos__QuerySigningInfosResponse *reply =
         query_unpack(&arena, &cosmos__query_signing_infos_response__descriptor, bytes, size,
                      "signing infos", fault);
-    const ProtobufCBinaryData *text = reply && reply->n_info > 0 ? &reply->info[0]->address : NULL;
-    bool good = text && !bech32_decode((const char *)text->data, text->len, &address);
+    bool good = false;
+    for (size_t i = 0; reply && !good && i < reply->n_info; i++) {
+        const ProtobufCBinaryData *text = &reply->info[i]->address;
+        good = text->len > 0 && !bech32_decode((const char *)text->data, text->len, &address);
+    }
     if (good)
         memcpy(prefix, address.prefix, sizeof address.prefix);
     else if (reply)
-        fault_set(fault, "signing infos: one has no address");
+        fault_set(fault, "signing infos: none has an address");
     arena_end(&arena);
     return good;
 }

@@ -240,7 +240,7 @@ bool columns_find_power(const struct table *table, const struct table_hints *hin
 struct number_forms {
     const struct table_line *point, *comma;           /* only that can be the decimal mark */
     const struct table_line *open_point, *open_comma; /* 950.125 and 950,125 */
-    const struct table_line *plain;                   /* no mark, and not 0 */
+    const struct table_line *plain; /* the largest without a mark, unless that is 0 */
 };
 
 static struct number_forms survey_numbers(const struct table *table, uint32_t column)
@@ -257,7 +257,8 @@ static struct number_forms survey_numbers(const struct table *table, uint32_t co
             forms.open_point = line;
         else if (mark == MARK_OPEN)
             forms.open_comma = line;
-        else if (numbers_parse(cell, '.') > 0)
+        else if (numbers_parse(cell, '.') >
+                 (forms.plain ? numbers_parse(table_get_cell(forms.plain, column), '.') : 0))
             forms.plain = line;
     }
     return forms;
@@ -277,6 +278,10 @@ bool columns_find_decimal_mark(const struct table *table, uint32_t column, char 
                           "write all numbers alike",
                           input_quote(table_get_cell(forms.point, column), a), forms.point->number,
                           input_quote(table_get_cell(forms.comma, column), b), forms.comma->number);
+    /* Explorers write 12,500 next to 950, but not next to 1200. */
+    if (*open && !forms.open_point && forms.plain &&
+        numbers_parse(table_get_cell(forms.plain, column), '.') < 1000)
+        return true;
     if (!*open || !(forms.plain || (forms.open_point && forms.open_comma)))
         return true;
     return input_fail(error,

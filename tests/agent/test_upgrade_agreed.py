@@ -259,6 +259,12 @@ class Refusing(Case):
         self.world.ready()
         self.assert_refused(f"upgrade prepare --name v2 --height {FAR}", "overrules app.toml")
 
+    def test_a_halt_time_is_refused(self) -> None:
+        self.begin()
+        self.world.change(process__args=f"start --home {self.home} --halt-time 9999999999")
+        self.world.ready()
+        self.assert_refused(f"upgrade prepare --name v2 --height {FAR}", "has a halt-time")
+
     def test_a_variable_that_the_agent_cannot_see_is_found_by_the_query(self) -> None:
         self.begin()
         program = self.world.program_of(0)

@@ -40,8 +40,8 @@ CANCEL_CONTENT = pack(UPGRADE + "CancelSoftwareUpgradeProposal", field(1, "stop 
 SEND = pack("/cosmos.bank.v1beta1.MsgSend", field(1, "cosmos1gov"))
 
 
-def proposal(number, *messages, title="", status=VOTING):
-    return field(1, number) + b"".join(field(2, one) for one in messages) + field(3, status) + field(9, field(1, END_S)) + field(11, title)
+def proposal(number, *messages, title="", status=VOTING, end_s=END_S):
+    return field(1, number) + b"".join(field(2, one) for one in messages) + field(3, status) + field(9, field(1, end_s)) + field(11, title)
 
 
 def format_time(seconds):
@@ -49,8 +49,9 @@ def format_time(seconds):
 
 
 class Proposals(Case):
-    def serve(self, *proposals, path=V1, page_max=100, scheduled=b"", refusal=""):
-        """Starts a node that has these proposals under `path`, and no other query of x/gov."""
+    def serve(self, *proposals, path=V1, page_max=100, scheduled=b"", refusal="", signal=None, reverses=True):
+        """Starts a node that has these proposals under `path`, and no other query of x/gov. It cannot decode one that is None."""
+        self.decoded = 0
         self.ledger = self.network("cosmos")
         for _ in range(8):
             self.ledger.produce()
@@ -59,16 +60,22 @@ class Proposals(Case):
         def answer_query(params, usual):
             if params["path"].endswith("Query/CurrentPlan"):
                 return node.reply(field(1, scheduled))
+            if params["path"] == "/celestia.signal.v1.Query/GetUpgrade" and signal is not None:
+                return node.reply(signal)
             if params["path"] != path:
                 return usual(params)
             if refusal:
                 return node.reply(b"", 18, refusal, "sdk")
             request = fields(data_bytes(params))
-            self.assertEqual(request[1], [VOTING])
+            self.assertNotIn(1, request, "a filter by status makes the node decode its whole history")
             page = fields(request[4][0])
             first = int(page.get(1, [b"0"])[0])
             end = first + min(page[3][0], page_max)
-            return node.reply(b"".join(field(1, one) for one in proposals[first:end]) +
+            shown = (proposals[::-1] if reverses and page.get(5) else proposals)[first:end]
+            self.decoded += len(shown)
+            if None in shown:
+                return node.reply(b"", 6, "rpc error: code = Internal desc = no concrete type registered: unknown request", "sdk")
+            return node.reply(b"".join(field(1, one) for one in shown) +
                               field(2, field(1, str(end) if end < len(proposals) else "")))
         node.hooks["abci_query"] = answer_query
 
@@ -105,7 +112,39 @@ class Proposals(Case):
     def test_a_chain_without_governance(self):
         self.serve(path="")
         self.assertEqual(self.listed(), [])
+        self.assertIn("is not known: the node has no x/gov", self.look().out)
+
+    def test_the_history_is_not_read(self):
+        self.serve(*(proposal(n, SEND, status=PASSED, end_s=BASE_S - (1000 - n) * 2 * 86400) for n in range(1, 1000)))
         self.assertIn("No upgrade is being voted on.", self.look().out)
+        self.assertEqual(self.decoded, 40)
+
+    def test_a_vote_behind_finished_ones(self):
+        self.serve(proposal(1, message("v2", 900)), *(proposal(n, SEND, status=PASSED) for n in range(2, 90)))
+        self.assertEqual(self.listed("name"), [("v2",)])
+
+    def test_a_node_that_lists_the_oldest_first(self):
+        self.serve(*(proposal(n, SEND, status=PASSED, end_s=1) for n in range(1, 150)), proposal(150, message("v2", 900)), reverses=False)
+        self.assertEqual(self.listed("name"), [("v2",)])
+
+    def test_a_proposal_that_the_node_cannot_decode(self):
+        self.serve(proposal(1, message("hidden", 800)), None, proposal(3, message("v2", 900)))
+        self.assertEqual(self.listed("name"), [("v2",)])
+        self.assertRegex(self.look().out, "Whether a further upgrade is being voted on is not known: .*no concrete type")
+
+    def test_the_last_vote_to_end_counts(self):
+        self.serve(proposal(7, message("slow", 900), end_s=END_S + 60), proposal(8, message("expedited", 900)))
+        self.assertEqual(self.listed("name", "counts"), [("expedited", False), ("slow", True)])
+
+    def test_celestia_signals_its_upgrade(self):
+        self.serve(signal=field(1, field(1, 10) + field(2, 232616)))
+        told = self.look("--json").json["signalled"]
+        self.assertEqual((told["version"], told["height"], told["time"]), (10, 232616, format_time(BASE_S + 232616 * BLOCK_S)))
+        self.assertIn("signalled version 10, which begins after block 232616", self.look().out)
+
+    def test_celestia_without_an_upgrade(self):
+        self.serve(signal=b"")
+        self.assertIsNone(self.look("--json").json["signalled"])
 
     def test_pages(self):
         self.serve(*(proposal(n, message(f"v{n}", 1000 + n) if n % 3 == 0 else SEND) for n in range(1, 121)), page_max=7)

@@ -272,6 +272,12 @@ class Found(Host):
         self.assertEqual(said["node"]["home"], "/srv/my node/data")
         self.assertEqual((self.conf()["docker.container"], self.conf()["chain.node"]), ("sekai", "http://127.0.0.1:1"))
 
+    def test_a_sidecar_with_the_same_home_is_not_the_node(self):
+        self.make_home("/srv/gaia", chain="hub-4")
+        self.engine(describe_container("feeder", ["gaiad", "price-feeder", "--home=/gaia"], 2, [("/srv/gaia", "/gaia")]),
+                    describe_container("gaia", ["gaiad", "start", "--home=/gaia"], 1, [("/srv/gaia", "/gaia")]))
+        self.assertEqual(self.setup_host()["node"]["container"], "gaia")
+
     def test_a_container_of_podman(self):
         self.make_home("/srv/my node/data", chain="hub-4")
         self.engine(describe_container("gaia", ["gaiad", "start", "--home=/gaia"], 1, [("/srv/my node/data", "/gaia")]), socket="run/podman/podman.sock")

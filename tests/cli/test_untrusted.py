@@ -278,10 +278,16 @@ class Urls(Home):
         for node in (login, f"{self.server.url}/?x=marker", f"{self.server.url}/marker0123456789abcdef"):
             self.assertNotIn("marker", self.ask("chain", "status", "--node", node)[1])
 
-    def test_a_weak_checksum_needs_https(self):
+    def test_a_weak_checksum_is_enough_if_the_operator_gives_it(self):
+        url, _ = self.publish(PROGRAM)
+        said = self.ask("upgrade", "prepare", *self.words, "--name", "v2", "--file", url, "--checksum", "md5:" + "0" * 32)[1]
+        self.assertNotIn("only https:// is trusted", said)
+        self.assertEqual(len(self.server.asked), 1)
+
+    def test_a_weak_checksum_of_a_plan_needs_https(self):
         url, _ = self.publish(PROGRAM)
         for checksum in "md5:" + "0" * 32, "sha1:" + "0" * 40:
-            said = self.ask("upgrade", "prepare", *self.words, "--name", "v2", "--file", url, "--checksum", checksum)[1]
+            said = self.ask("upgrade", "prepare", *self.words, "--name", "v2", "--url", url, "--checksum", checksum)[1]
             self.assertIn("only https:// is trusted", said)
         self.assertEqual(self.server.asked, [])
 
@@ -301,6 +307,9 @@ class Urls(Home):
         requests = self.read_proxy_requests("--node", f"http://own.localhost:{port}", "--others", f"http://other.localhost:{port}")
         self.assertEqual((b"other.localhost" in requests, b"own.localhost" in requests), (True, False))
 
+    def test_the_own_node_goes_through_the_proxy_if_nothing_else_reaches_it(self):
+        self.assertIn(b"own.localhost", self.read_proxy_requests("--node", "http://own.localhost:1"))
+
     def test_a_public_node_is_reached_through_the_proxy_without_its_password(self):
         requests = self.read_proxy_requests("--node", f"https://me:word@public.localhost:{self.server.server.server_port}")
         self.assertEqual((b"CONNECT public.localhost" in requests, b"uthorization" in requests), (True, False))
@@ -314,7 +323,7 @@ class Urls(Home):
         with Node(ledger, 0).server as node:
             for more in [], ["--json"]:
                 status, said = self.ask("chain", "plan", "--node", node.url, *more)
-                self.assertEqual((status, "marker" in said), (0, False), said)
+                self.assertEqual((status, "marker" in said), (0, bool(more)), "only a program gets the address as it is on the chain: " + said)
                 self.assertIn("%24(reboot) 'reboot'?[2J", said)
 
 

@@ -290,6 +290,7 @@ class Fetch(unittest.TestCase):
             self.refused(self.info(server, "/gone", page), "404")
             self.refused(json.dumps({"binaries": {"any": f"{server.url}/plain"}}), "only https://")
             self.refused("Upgrade to v2", "the plan's info", "has no binary")
+            self.refused("'{\"binaries\": {}}'", "the plan's info", "quotes, a Markdown fence")
             self.refused(json.dumps({"binaries": {"linux/none": server.url}}), "nor any")
             self.assertEqual(list((self.tree / "genesis/bin").iterdir()), [])
             self.assertFalse(Path(f"{outside}-2").exists())

@@ -68,6 +68,8 @@ class Lists(Case):
         for content in (f"{a}\n{b}".encode(), f"\ufeff# mine\r\n\r\n  {a}/  # note\r\n; old\r\n{short}\r\n".encode(), f"{a}\r{b}\r".encode(),
                         f"{a}\r\n{b}\r\n".encode("utf-16"), f'Name;URL\nM\xfcller;"{a}"\n;;\nb;{short};\n'.encode("cp1252"),
                         f"My agents\n\u201c{a}\u201d,\u00a0{b}\n".encode(), f"agents:\n  - {token}\n  - '{b}'\n".encode(), f"anna:\t{a}\t{b}\n".encode(),
+                        f"Name,Address\nsentry #1,{token}\nspare,\nnew,none yet\nb,{b}\n".encode(), f"sentry #1 {a} #2 x:1\n{b}".encode(),
+                        f'Name;RPC;Agent\n"a; b";127.0.0.1:1;{token}\nb;127.0.0.1:2;{b}\n'.encode(),
                         f"sep=,\nSaved at 12:30\nname,url\nanna\0,{a}\nbert,{b}\n".encode()):
             self.file.write_bytes(content)
             with self.subTest(content=content):
@@ -85,6 +87,8 @@ class Lists(Case):
         said = self.refusal(f"{self.mocks.add(answer('a'))}\n\nftp://x:SECRET@127.0.0.1:1\n")
         self.assertIn("line 3", said)
         self.assertNotIn("SECRET", said)
+        for typo in "http//x:SECRET@127.0.0.1:1", "http:/x:SECRET@127.0.0.1:1", "http://x:SECRET127.0.0.1:1":
+            self.assertNotIn("SECRET", self.refusal(typo))
         self.assertIn("line 2: expected an address", self.refusal("host,port\n127.0.0.1,26680\n"))
         self.assertIn("it lists no agent", self.refusal("# none yet\n"))
         self.assertIn("agents.txt: ", self.watch("--text", "--agent", "agents.txt").stderr)

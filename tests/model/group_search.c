@@ -50,7 +50,15 @@ static const struct shape shapes[] = {
     {"two nodes behind one signer, and a sentry", 1, 3, true},
 };
 
-enum version { PLAIN_RESTART, DIES_AT_ONCE, DIES_LATE, IS_ROLLED_BACK, VERSION_COUNT };
+enum version {
+    PLAIN_RESTART,
+    DIES_AT_ONCE,
+    DIES_LATE,
+    IS_ROLLED_BACK,
+    PANICS,
+    DROPS_LINK,
+    VERSION_COUNT
+};
 
 enum accident {
     NODE_DIES,
@@ -100,6 +108,8 @@ struct host {
     int until; /* the phase ends */
     struct instant since, hooks_ended;
     bool is_exempt, is_repeated, is_withdrawn;
+    bool
+        is_old; /* of a release that keeps no order, and looks at neither versions nor lost links */
 };
 
 struct world {
@@ -210,8 +220,18 @@ static bool has_missed_rollback(const struct world *world, uint32_t node, uint32
     bool is_hidden = world->victim == other && (accident == NODE_DIES || accident == NODE_BLINKS);
     bool is_absent =
         world->victim == node && (accident == AGENT_RESTARTS || accident == AGENT_FREEZES);
-    return world->version == IS_ROLLED_BACK &&
+    if (world->version == DROPS_LINK) /* only the validator's list of peers shows that */
+        return world->shape->validators != 1 || other == 0 || world->hosts[node].is_old ||
+               is_absent || (accident != NO_ACCIDENT && world->victim == 0);
+    if (world->version == PANICS && world->hosts[node].is_old)
+        return true;
+    return world->version >= IS_ROLLED_BACK &&
            (is_hidden || is_absent || world->hosts[node].asked_at > world->hosts[other].stopped_at);
+}
+
+static bool has_sentry_installed(const struct world *world)
+{
+    return world->hosts[1].installed_at != NEVER || world->hosts[2].installed_at != NEVER;
 }
 
 /* An operator who asks when a member has been lost for long has decided not to wait for it. An
@@ -228,6 +248,13 @@ static void judge_installation(const struct world *world, uint32_t node)
                               has_missed_rollback(world, node, other) ||
                               host->asked_at + TRIAL >= first->steady_at + lost_ticks,
                           "one-version", node, "is the second to take a bad version");
+        bool is_passed_over = world->shape->validators == 1 && node == 0 && other != 0 &&
+                              !has_taken && first->asked_at <= host->asked_at;
+        require_invariant(world,
+                          !is_passed_over || host->is_old || world->accident != NO_ACCIDENT ||
+                              world->hook_ticks > 0 || has_sentry_installed(world),
+                          "sentry-first", node,
+                          "is the first to take a version that a sentry was asked for");
     }
 }
 
@@ -252,6 +279,12 @@ static struct group_look look_at(const struct world *world, uint32_t node)
     return look;
 }
 
+/* A version that answers before its rollback reports no name here, so that only its relapse shows. */
+static bool runs_new_version(const struct world *world, uint32_t node)
+{
+    return world->hosts[node].installed_at != NEVER && world->version != PANICS;
+}
+
 static void look_around(struct world *world, uint32_t node, const struct group_look looks[NODES])
 {
     struct group_watch *group = &world->hosts[node].group;
@@ -266,7 +299,12 @@ static void look_around(struct world *world, uint32_t node, const struct group_l
         member->is_identified |= is_up(world, other);
         member->peers = is_validator(world, other) || is_linked(world, other) ? links : 0;
         member->peers_asked.ms = is_up(world, other) ? looks[other].asked.ms : 0;
+        if (is_up(world, other) && !world->hosts[node].is_old)
+            member->version = 1 + runs_new_version(world, other);
+        member->lacks_target = member->version == 1;
     }
+    if (!world->hosts[node].is_old)
+        group_see_links(group);
 }
 
 static void start_agent(struct world *world, uint32_t node)
@@ -313,7 +351,8 @@ static struct group_request describe_request(const struct world *world, uint32_t
                                   .installs = world->version != PLAIN_RESTART,
                                   .is_validator = is_validator(world, node),
                                   .shares_signer = world->shape->shares_signer,
-                                  .needs_permit = needs_permit(world, node)};
+                                  .needs_permit = needs_permit(world, node),
+                                  .keeps_order = !host->is_old && host->phase == WAITS};
 }
 
 static void enter_phase(struct world *world, uint32_t node, enum phase phase, int ticks)
@@ -356,6 +395,10 @@ static void install_or_give_way(struct world *world, uint32_t node)
     host->installed_at = world->tick;
     host->dies_at = host->until + (world->version == DIES_LATE ? TRIAL : 0);
     host->dies_at += world->version == IS_ROLLED_BACK ? FAILED_TRIAL : 0;
+    if (world->version >= PANICS) /* it is rolled back unseen, or keeps running */
+        host->dies_at = NEVER;
+    if (world->version == DROPS_LINK)
+        host->linked_from = NEVER;
 }
 
 static void start_node(struct world *world, uint32_t node)
@@ -377,8 +420,14 @@ static void begin_turn_if_allowed(struct world *world, uint32_t node)
     bool is_allowed = group_allows(group_decide(&host->group, &request).reason);
     bool is_overdue =
         world->tick - host->unhealthy_since > 2 + host->group.terms.proof_ms / TICK_MS;
-    require_invariant(world, is_allowed || !is_overdue || world->accident > NODE_STICKS, "at-once",
-                      node, "has not been healthy for long, and still has to wait");
+    bool is_cure =
+        !request.installs || host->is_old || host->since.ms / TICK_MS >= host->unhealthy_since - 1;
+    bool is_stale = !is_cure && host->unhealthy_since != NEVER &&
+                    host->since.ms / TICK_MS < host->unhealthy_since - 2 - LAG;
+    require_invariant(world, !is_allowed || !is_stale || is_up(world, node), "asked-since", node,
+                      "is down, and takes a version that was asked for while it was healthy");
+    require_invariant(world, is_allowed || !is_overdue || !is_cure || world->accident > NODE_STICKS,
+                      "at-once", node, "has not been healthy for long, and still has to wait");
     if (!is_allowed || !has_permit(world, node))
         return;
     enter_phase(world, node, world->hook_ticks > 0 ? RUNS_HOOK : CHECKS, world->hook_ticks);
@@ -510,6 +559,10 @@ static void draw_history(struct world *world)
         const int times[] = {BEGIN, NEVER, BEGIN + ROTATION + (int)node * SLOT + 1};
         world->hosts[node].asked_at = times[choose_one("asked at once, never or late", 3, 1)];
     }
+    int old = choose_one("an agent of an earlier release",
+                         world->shape->validators == 1 ? NODES + 1 : 1, 1);
+    if (old > 0)
+        world->hosts[old - 1].is_old = true;
     world->hook_ticks = hook_ticks[choose_one("hooks: none, short or slow", 3, 1)];
     world->start_ticks = SLOW_START * choose_one("slow starts", 2, 1);
     world->permit_phase = 1 + 3 * choose_one("the permit", needs_permit(world, 0) ? 6 : 1, 1);

@@ -10,6 +10,7 @@
 #include "node/group/internal.h"
 #include "node/runtime/internal.h"
 #include "tests/node/desk_world.h"
+#include "node/home/version_name.h"
 
 #define MINUTE_MS INT64_C(60000)
 #define DAY_MS (1440 * MINUTE_MS)
@@ -175,20 +176,31 @@ static int leave_group(void **state)
     return desk_end(state);
 }
 
+static void only_version_numbers_tell_versions_apart(void **state)
+{
+    (void)state;
+    assert_true(version_name_differs("simd v1.2.4", "1.2.3"));
+    assert_true(version_name_differs("v1.2.3-fix", "v1.2.3"));
+    assert_false(version_name_differs("ghcr.io/org2/simd:v1.2.3", "1.2.3"));
+    assert_false(version_name_differs("latest", "1.2.3"));
+    assert_false(version_name_differs("1.2.3", ""));
+}
+
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, desk_begin, leave_group)
-    const struct CMUnitTest tests[] = {
-        TEST(only_an_accepted_reboot_forgives_a_loss),
-        TEST(a_suspended_core_forgives_no_loss),
-        TEST(a_request_from_the_journal_is_as_old_as_the_agent),
-        TEST(a_rollback_elsewhere_is_reported_with_the_command),
-        TEST(a_refused_command_in_a_halt_overrules_no_group),
-        TEST(a_failing_rollback_holds_back_no_turn),
-        TEST(a_validator_in_the_set_does_not_wait_for_its_slot_in_a_stop),
-        cmocka_unit_test_setup_teardown(force_needs_the_slot_on_a_chain_without_a_pause,
-                                        desk_begin_open, leave_group),
-    };
+#define TEST(name) cmocka_unit_test(only_version_numbers_tell_versions_apart),
+    cmocka_unit_test_setup_teardown(name, desk_begin, leave_group)
+        const struct CMUnitTest tests[] = {
+            TEST(only_an_accepted_reboot_forgives_a_loss),
+            TEST(a_suspended_core_forgives_no_loss),
+            TEST(a_request_from_the_journal_is_as_old_as_the_agent),
+            TEST(a_rollback_elsewhere_is_reported_with_the_command),
+            TEST(a_refused_command_in_a_halt_overrules_no_group),
+            TEST(a_failing_rollback_holds_back_no_turn),
+            TEST(a_validator_in_the_set_does_not_wait_for_its_slot_in_a_stop),
+            cmocka_unit_test_setup_teardown(force_needs_the_slot_on_a_chain_without_a_pause,
+                                            desk_begin_open, leave_group),
+        };
 #undef TEST
     return cmocka_run_group_tests_name("group_gate", tests, NULL, NULL);
 }

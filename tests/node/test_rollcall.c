@@ -188,6 +188,31 @@ static void an_answer_that_cannot_be_read_gives_no_sums(void **state)
     expect_refusal(json_object(), "round_state");
 }
 
+static void a_vote_of_sei_is_read(void **state)
+{
+    json_t *answer = make_answer_with_vote(json_string(
+        "Vote{index=0:0101010101010202020202020202020202020202 101/00/SIGNED_MSG_TYPE_PREVOTE(Prevote) AAAAAAAAAAAA AB @ now}"));
+    struct reply_consensus round;
+    struct fault fault;
+    (void)state;
+    assert_true(reply_consensus(answer, &round, &fault));
+    reply_consensus_destroy(&round);
+    json_decref(answer);
+}
+
+static void only_connected_peers_of_sei_count(void **state)
+{
+    json_t *answer = json_pack("{s:[{s:s}], s:[{s:s, s:s}, {s:s, s:s}]}", "peers", "node_id", "aa",
+                               "peer_connections", "node_id", "aa", "state", "dialing", "node_id",
+                               "bb", "state", "ready,connected");
+    json_t *ids = reply_list_peer_ids(answer);
+    (void)state;
+    assert_int_equal(json_array_size(ids), 1);
+    assert_string_equal(json_string_value(json_array_get(ids, 0)), "bb");
+    json_decref(ids);
+    json_decref(answer);
+}
+
 static void the_report_has_names_sums_and_the_split(void **state)
 {
     struct query_record records[] = {{.moniker = "`bob`\033[2J"}, {.moniker = "anna"}};
@@ -281,6 +306,8 @@ int main(void)
         cmocka_unit_test(saved_answers_of_each_version_are_counted),
         cmocka_unit_test(only_votes_that_show_presence_now_are_counted),
         cmocka_unit_test(an_answer_that_cannot_be_read_gives_no_sums),
+        cmocka_unit_test(a_vote_of_sei_is_read),
+        cmocka_unit_test(only_connected_peers_of_sei_count),
         cmocka_unit_test(the_report_has_names_sums_and_the_split),
         cmocka_unit_test(a_share_is_never_rounded_up_or_to_nothing),
         cmocka_unit_test(a_halt_is_told_from_a_slow_or_idle_chain),

@@ -64,6 +64,8 @@ static const struct {
     {"300\n200\n", "2: validator 0=300 validator 1=200"},
     {"Region,Name,Power,24h Change\nall,a,5,1\nall,b,4,2\nEU,All,3,3\n,Grand Total,12,\n",
      "2: a=5 b=4 All=3 [Grand Total: a total]"},
+    {"name\tpower\na\t12,500\nb\t950\n", "2: a=12500 b=950"},
+    {"name\tpower\na\t12,500\nb\t1200\nc\t950\n", "'12,500' in line 2 can be read in two ways"},
     {"name;power\na;1.234\nb;900\n",
      "'1.234' in line 2 can be read in two ways: pass --decimal-mark"},
     {"name,stake\na,1200\nb,950.125\n", "'950.125' in line 3 can be read in two ways"},

@@ -357,7 +357,8 @@ class Host:
         of_agent = any("stagger" in word for word in puppet.arguments)
         lines = self.agent.journal if of_agent else getattr(self.driver, "log", [])
         as_json = any("json" in word for word in puppet.arguments)
-        puppet.say("\n".join(json.dumps({"MESSAGE": line}) if as_json else line for line in lines[-50:]))
+        shown = reversed(lines[-50:]) if "--reverse" in puppet.arguments else lines[-50:]
+        puppet.say("\n".join(json.dumps({"MESSAGE": line}) if as_json else line for line in shown))
         return 0
 
     # --- the whole host ---

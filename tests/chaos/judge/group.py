@@ -43,6 +43,15 @@ def was_steady(history: History, member: int, at: float) -> bool:
     return True
 
 
+def goes_before_sentries(history: History, at: float, watched_since: float) -> bool:
+    """Returns whether the validator was stopped for a version before both sentries, to which nothing has happened, had a slot to try it."""
+    before, after = [run for run in history.runs if run.at < at][-1], next((run for run in history.runs if run.at > at), None)
+    if history.chain == "sentry" or not after or after.version.name == before.version.name or any(one.since < at for one in history.ailments):
+        return False
+    requests = [command.at for command in history.commands if command.target == after.version.name and before.at < command.at < at]
+    return bool(requests) and at - max(requests[0], watched_since + TRIAL_S) < 2 * SLOT_S - NOTICED_S
+
+
 def list_broken_promises(history: History) -> Iterator[tuple[float, str, str]]:
     """Yields the time, kind and detail of each violation. In the open draw the validator can leave its slot after a rotation."""
     for at in list_stops_of_healthy_node(history):
@@ -58,6 +67,8 @@ def list_broken_promises(history: History) -> Iterator[tuple[float, str, str]]:
             yield at, "stopped a healthy node while a member's clock differed", ""
         elif history.chain == "sentry" and [(one.kind, one.member in history.group_sentries) for one in present] == [("is not connected", True)]:
             yield at, "stopped the only sentry to which the validator was connected", ""
+        elif goes_before_sentries(history, at, agent_started_at):
+            yield at, "gave the validator a version before its sentries could try it", ""
         elif (EPOCH_S + at) % ROTATION_S > WINDOW_S + NOTICED_S and not has_right_of_way:
             yield at, "stopped a healthy node outside of its window", f"{(EPOCH_S + at) % ROTATION_S:.0f} s into the rotation"
 

@@ -81,7 +81,7 @@ def check_can_restart(history: History) -> Violations:
         is_restarted = any(command.at <= run.at <= until and run.by != Actor.OPERATOR for run in history.runs)
         is_disturbed = history.count_events(command.at - STARTUP_S, until, *AGENT_ACCIDENTS) or not any(
             command.at - 20 <= status.at <= command.at for status in history.statuses)
-        if is_restarted or is_disturbed or is_start_forbidden(history, command.at, until):
+        if is_restarted or is_disturbed or lacks_room(history, command.at, until) or is_start_forbidden(history, command.at, until):
             continue
         words = "`reboot --now`" if "--now" in command.line else "`reboot`"
         if command.status in (2, 3):

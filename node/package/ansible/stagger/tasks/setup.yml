@@ -1,7 +1,8 @@
 # The options and the key can be secrets, so these tasks log nothing. What stagger prints has none, and later tasks show it.
+# The words are quoted for a shell, because the module `command` would expand $HOME in them.
 - name: Run stagger setup
-  ansible.builtin.command: &setup
-    argv: "{{ stagger_setup_words }}"
+  ansible.builtin.shell: &setup
+    cmd: "{{ stagger_setup_words | map('quote') | join(' ') }}"
     stdin: "{{ stagger_key }}"
   check_mode: false
   no_log: true
@@ -34,7 +35,7 @@
       register: stagger_written
 
 - name: Run stagger setup with the new secrets
-  ansible.builtin.command: *setup
+  ansible.builtin.shell: *setup
   no_log: true
   when: stagger_written is changed
   register: stagger_second_setup
@@ -59,10 +60,17 @@
   ansible.builtin.set_fact:
     stagger_hosts: "{{ ansible_play_batch }}"
     stagger_is_due: "{{ stagger_takes_over }}"
+    stagger_ticket: 0
+
+# With `strategy: free` the hosts do not get here together. Tickets order them, as in Lamport's bakery algorithm.
+- name: Draw a ticket for the takeover
+  ansible.builtin.set_fact:
+    stagger_ticket: "{{ (stagger_tickets | max // 100000 + 1) * 100000 + ansible_play_hosts_all.index(inventory_hostname) }}"
+  when: stagger_takes_over
 
 # An earlier run might have ended because a node did not come back.
 - name: Before any takeover, wait for the nodes that have an agent already
-  when: not stagger_takes_over and stagger_hosts | map('extract', hostvars, 'stagger_is_due') | map('bool') | select | list | length > 0
+  when: not stagger_takes_over and stagger_tickets | length > 0
   block:
     - name: Find out whether the agent is enabled
       ansible.builtin.command:

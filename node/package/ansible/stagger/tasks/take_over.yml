@@ -1,3 +1,7 @@
+- name: Let the hosts with earlier tickets go first
+  ansible.builtin.include_tasks: await_ticket.yml
+  when: stagger_hosts_ahead | int > 0
+
 - name: Take no further node down after a failure
   ansible.builtin.assert:
     that: ansible_play_hosts_all | difference(ansible_play_hosts) | length == 0
@@ -22,3 +26,7 @@
 
 - name: Wait for the node
   ansible.builtin.import_tasks: await_node.yml
+
+- name: Let the next host go
+  ansible.builtin.set_fact:
+    stagger_is_due: false

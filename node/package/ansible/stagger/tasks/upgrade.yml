@@ -9,13 +9,13 @@
 
 # A URL can have a password, so this task logs nothing, and the next one shows the error.
 - name: Run stagger upgrade prepare, unless its work is still in place
-  ansible.builtin.command:
-    argv: >-
-      {{ ['sh', '-s', '--', stagger_cache ~ '/' ~ stagger_service ~ '.prepared',
+  ansible.builtin.shell:
+    cmd: >-
+      {{ (['sh', '-s', '--', stagger_cache ~ '/' ~ stagger_service ~ '.prepared',
           (stagger_upgrade | to_json(sort_keys=true) ~ stagger_binary.checksum | default('')) | hash('sha256'),
           'lacking' if stagger_is_lacking else 'fine', 'check' if ansible_check_mode else 'prepare',
           stagger_program, 'upgrade', 'prepare', '--config', stagger_config]
-         + stagger_upgrade_options.items() | map('join', '=') | map('regex_replace', '^', '--') | list }}
+         + stagger_upgrade_options.items() | map('join', '=') | map('regex_replace', '^', '--') | list) | map('quote') | join(' ') }}
     stdin: "{{ lookup('ansible.builtin.file', 'prepare.sh') }}"
   vars:
     stagger_now: "{{ stagger_status.stdout | default('{}', true) | from_json }}"
