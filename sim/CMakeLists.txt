@@ -108,6 +108,7 @@ add_library(stagger_sim STATIC
     cosmos/checks.c
     cosmos/habits.c
     cosmos/networks.c
+    cosmos/too_heavy.c
     cosmos/world.c
     demo/child.c
     demo/demo.c
@@ -218,6 +219,7 @@ add_library(stagger_sim STATIC
     report/json.c
     report/missing.c
     report/page.c
+    report/public.c
     report/progress.c
     report/sheet.c
     report/summary.c
@@ -253,6 +255,7 @@ add_library(stagger_sim STATIC
     upgrade/reopen.c
     upgrade/shortcuts.c
     upgrade/talk.c
+    upgrade/unattended.c
     upgrade/upgrade.c
     world/agents.c
     world/blocks.c
@@ -286,3 +289,4 @@ target_link_libraries(stagger_sim
             Threads::Threads
 )
 install(FILES ${scenario_files} DESTINATION "${CMAKE_INSTALL_DOCDIR}/sim/scenarios")
+set_property(SOURCE report/page.c APPEND PROPERTY COMPILE_DEFINITIONS "STAGGER_VERSION=\"${PROJECT_VERSION}\"")

@@ -1,5 +1,6 @@
 /* Parses time zones: offsets, abbreviations, and names from the system's database. */
 #include "sim/base/zone.h"
+#include "proto/base/text.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -8,6 +9,8 @@
 #include <strings.h>
 
 #define DIGITS "0123456789"
+#define EN_DASH "\u2013" /* it has as many bytes as the minus sign */
+#define ZONE_TEXT_MAX 100
 #define UNICODE_MINUS "\xe2\x88\x92"
 #define OFFSET_MAX_MINUTES (14 * 60)
 #define DATABASE "/usr/share/zoneinfo/"
@@ -34,7 +37,8 @@ static const char *parse_hours(const char *text, int32_t *minutes)
 /* Parses hours with an optional sign. Returns the rest of the text, or NULL. */
 static const char *parse_signed_hours(const char *text, int32_t *minutes)
 {
-    bool unicode = strncmp(text, UNICODE_MINUS, strlen(UNICODE_MINUS)) == 0;
+    bool unicode = strncmp(text, UNICODE_MINUS, strlen(UNICODE_MINUS)) == 0 ||
+                   strncmp(text, EN_DASH, strlen(EN_DASH)) == 0;
     bool minus = unicode || *text == '-';
     text += unicode ? strlen(UNICODE_MINUS) : (size_t)(minus || *text == '+');
     text = parse_hours(text + strspn(text, " "), minutes);
@@ -48,10 +52,42 @@ static bool find_abbreviation(const char *text, int32_t *minutes)
     static const struct {
         const char *name;
         int32_t hours;
-    } known[] = {{"UTC", 0},  {"GMT", 0},  {"WET", 0},  {"CET", 1},   {"CEST", 2}, {"EET", 2},
-                 {"EEST", 3}, {"MSK", 3},  {"ICT", 7},  {"SGT", 8},   {"HKT", 8},  {"JST", 9},
-                 {"KST", 9},  {"BRT", -3}, {"EDT", -4}, {"AEST", 10}, {"EST", -5}, {"MDT", -6},
-                 {"MST", -7}, {"PDT", -7}, {"PST", -8}};
+    } known[] = {{"UTC", 0},
+                 {"GMT", 0},
+                 {"WET", 0},
+                 {"CET", 1},
+                 {"CEST", 2},
+                 {"EET", 2},
+                 {"EEST", 3},
+                 {"MSK", 3},
+                 {"ICT", 7},
+                 {"SGT", 8},
+                 {"HKT", 8},
+                 {"JST", 9},
+                 {"KST", 9},
+                 {"BRT", -3},
+                 {"EDT", -4},
+                 {"AEST", 10},
+                 {"EST", -5},
+                 {"MDT", -6},
+                 {"MST", -7},
+                 {"PDT", -7},
+                 {"PST", -8},
+                 {"CDT", -5},
+                 {"AEDT", 11},
+                 {"NZST", 12},
+                 {"WIB", 7},
+                 {"MEZ", 1},
+                 {"MESZ", 2},
+                 {"UTC\u00b10", 0},
+                 {"UTC\u00b100:00", 0},
+                 {"Eastern Time", -5},
+                 {"Central Time", -6},
+                 {"Mountain Time", -7},
+                 {"Pacific Time", -8},
+                 {"Eastern Standard Time", -5},
+                 {"Pacific Standard Time", -8},
+                 {"Central European Time", 1}};
     for (size_t i = 0; i < sizeof known / sizeof *known; i++)
         if (strcasecmp(text, known[i].name) == 0) {
             *minutes = 60 * known[i].hours;
@@ -85,7 +121,7 @@ static bool read_from_database(const char *name, int32_t *minutes)
     return true;
 }
 
-bool zone_parse(const char *text, int32_t *minutes)
+static bool parse_whole_zone(const char *text, int32_t *minutes)
 {
     if (find_abbreviation(text, minutes))
         return true;
@@ -95,4 +131,60 @@ bool zone_parse(const char *text, int32_t *minutes)
         text += 3 + strspn(text + 3, " ");
     text = parse_signed_hours(text, minutes);
     return text && !*text && abs(*minutes) <= OFFSET_MAX_MINUTES;
+}
+
+/* Finds an offset within a text, as in "(UTC+01:00) Berlin" or "Berlin +1". Returns how many different
+ * ones it has, up to 2, and 2 also for one that is none. */
+static int find_offsets(const char *text, int32_t *minutes)
+{
+    int count = 0;
+    for (const char *at = text; *at; at++) {
+        int32_t found;
+        bool follows_base = at - text >= 3 && (strncasecmp(at - 3, "UTC", 3) == 0 ||
+                                               strncasecmp(at - 3, "GMT", 3) == 0);
+        bool can_begin =
+            !strchr(DIGITS " ", *at) && (at == text || follows_base || strchr(" ([/", at[-1]));
+        const char *end = can_begin ? parse_signed_hours(at, &found) : NULL;
+        if (!end)
+            continue;
+        bool goes_on = *end && (isdigit((unsigned char)end[1]) ||
+                                (isalnum((unsigned char)*end) && *end != 'h'));
+        if (goes_on || abs(found) > OFFSET_MAX_MINUTES || (count > 0 && found != *minutes))
+            return 2;
+        *minutes = found;
+        count = 1;
+    }
+    return count;
+}
+
+/* Finds a city of the database, with or without its area, in any letter case: "new york". */
+static bool find_city(const char *text, int32_t *minutes)
+{
+    static const char *const areas[] = {"Europe",    "Asia",   "America",
+                                        "Australia", "Africa", "Pacific"};
+    char name[2 * ZONE_TEXT_MAX];
+    for (size_t i = 0; i < sizeof areas / sizeof *areas; i++) {
+        (void)snprintf(name, sizeof name, "%s/%s", areas[i], text);
+        for (char *at = name + 1; *at; at++) {
+            int letter = *at == ' ' ? '_' : (unsigned char)*at;
+            *at = (char)(at[-1] == '/' || at[-1] == '_' ? toupper(letter) : tolower(letter));
+        }
+        if (read_from_database(name, minutes))
+            return true;
+    }
+    return false;
+}
+
+bool zone_parse(const char *text, int32_t *minutes)
+{
+    char copy[ZONE_TEXT_MAX], *rest = NULL;
+    if (parse_whole_zone(text, minutes))
+        return true;
+    if (strpbrk(text, DIGITS))
+        return find_offsets(text, minutes) == 1;
+    (void)snprintf(copy, sizeof copy, "%s", text);
+    for (char *part = strtok_r(copy, "(),/", &rest); part; part = strtok_r(NULL, "(),/", &rest))
+        if (find_abbreviation(text_trim(part), minutes) || find_city(text_trim(part), minutes))
+            return true;
+    return false;
 }

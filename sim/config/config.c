@@ -344,6 +344,12 @@ static const struct entry table[] = {
              "end of the run (default: when all is done)"},
      .kind = VALUE_DURATION, FIELD(until_ms), .low = 1000, .high = 30 * (uint64_t)DAY_MS,
      .words = WORDS("done")},
+    {.key = {"long", "TIME", "30m", SECTION_RUN, PAIR_NONE, true,
+             "the headline gives the chance of a halt that is longer than this (default 30m)"},
+     .kind = VALUE_DURATION, FIELD(long_ms), .low = 1000, .high = 30 * (uint64_t)DAY_MS},
+    {.key = {"name", "TEXT", "Osmosis", SECTION_RUN, PAIR_NONE, true,
+             "the chain's name on the page (default: its id, or the name of the table's file)"},
+     .kind = KIND_FILE, FIELD(name)},
 
     {.key = {"replay", "URL|FILE", "http://localhost:26657", SECTION_REPLAY, PAIR_NONE, true,
              "a node of the chain, or a file or folder of saved answers; --reboot (default: as on "
@@ -412,6 +418,7 @@ void config_default(struct sim_config *config)
                     .start = {DURATION_LOGNORMAL, 20000, 0.3, NULL, 0}},
         .people = {DURATION_LOGNORMAL, 8160000, 0.5, NULL, 0},
         .missing = 10,
+        .long_ms = 1800000,
         .utc_minute = UTC_HOUR_ANY,
         .strategy = STRATEGY_DRAW,
         .seed_first = 1,

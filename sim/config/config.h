@@ -275,6 +275,8 @@ struct sim_config {
     const char **merge;
     uint32_t merge_count;
     uint32_t jobs;            /* 0: as many as there are cores */
+    int64_t long_ms;          /* a longer halt is a long one */
+    char name[128];           /* of the chain, for the page */
     int64_t until_ms;         /* 0: until all is done, with a generous bound */
     int64_t open_ms;          /* agents may act from here on; 0: from the first block */
     uint32_t fault_set;       /* of fault_sets; 0: nothing goes wrong */

@@ -42,6 +42,10 @@ extern const struct cosmos_network cosmos_networks[];
 /* Writes the voting power of each of the network's validators to `powers`, the heaviest first. */
 void cosmos_powers(const struct cosmos_network *network, int64_t *powers);
 
+/* Adds a sentence that names the validators whose power rules out a turn, if there are any. */
+void cosmos_describe_too_heavy(const struct genesis_record *records, uint32_t count,
+                               struct sheet *sentences);
+
 /* What one validator will do and suffer. Times are milliseconds since the run began. */
 struct cosmos_plan {
     int64_t power;
@@ -63,6 +67,7 @@ struct cosmos_config {
     const struct cosmos_plan *plans;
     int64_t until;    /* the run's end; 0: five days after the last plan */
     bool together;    /* STRATEGY_ALL_AT_ONCE: at one block, as at an upgrade's height */
+    bool shows_draws; /* `watch` needs them even when no agent does */
     uint32_t missing; /* of 1,000 signatures, those that commits leave out */
     uint64_t seed;
     struct jail_watch *jail; /* NULL: none */

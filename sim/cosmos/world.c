@@ -357,6 +357,16 @@ static void fill_result(struct cosmos_world *world, struct result *r)
     snprintf(r->violations[0].invariant, sizeof r->violations[0].invariant, "%s", world->violated);
 }
 
+/* Returns whether an agent still waits for its turn, or is in it. Operators who sleep take hours more,
+ * and the draws of that time would cost most of the run. */
+static bool needs_draws(const struct cosmos_world *world)
+{
+    for (const struct cosmos_validator *v = world->v; v < world->v + world->count; v++)
+        if (has_agent(v) && (v->back || is_waiting(world, v)))
+            return true;
+    return world->config->shows_draws;
+}
+
 void cosmos_simulate(const struct cosmos_config *config, struct result *result)
 {
     struct cosmos_world *world = array_new(1, sizeof *world);
@@ -368,6 +378,10 @@ void cosmos_simulate(const struct cosmos_config *config, struct result *result)
             cosmos_check_guarantees(world);
         cosmos_schedule_stops(world);
         record_commit(world);
+        if (world->view && !needs_draws(world)) {
+            view_destroy(&world->view);
+            world->latest.draw = NULL;
+        }
     } while (!is_at_rest(world) && world->time < world->last && !world->violated);
     fill_result(world, result);
     view_destroy(&world->view);

@@ -84,7 +84,8 @@ void demo_usage(FILE *out)
     struct demo_options none;
     const struct flags flags = flags_of(&none);
     fputs(
-        "usage: stagger demo [OPTIONS]\n\nRuns a network on this machine and installs a new "
+        "usage: stagger demo [OPTIONS]\n\nExamples:\n    stagger demo\n    stagger demo --upgrade\n\n"
+        "Runs a network on this machine and installs a new "
         "version on all its nodes, one after another,\nwith an agent next to each validator. Shows "
         "a live table and a live page, and at the end a\nsummary that is checked against the "
         "chain's own blocks. About two minutes; Ctrl-C ends it and\nleaves nothing on the "

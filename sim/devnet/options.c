@@ -243,6 +243,7 @@ void devnet_usage(FILE *out)
         "       stagger devnet chain start|stop|kill [--dir DIR]\n"
         "       stagger devnet node run N [--dir DIR] [--software VERSION] [--home DIR]\n"
         "       stagger devnet program FILE [--dir DIR] [--software VERSION]\n\n"
+        "Examples:\n    stagger devnet --validators 7 --dir mynet --detach\n    stagger devnet stop --dir mynet\n\n"
         "Runs a KIRA, DCL or Cosmos network on this machine, with an RPC for every validator.\n\n",
         out);
     flags_usage(&flags, out);

@@ -61,7 +61,12 @@ static bool looks_like_validator_list(const char *text)
         return contains_any(text, powers);
     if (*first == '[')
         return first[1 + strspn(first + 1, " \t\n")] == '{';
-    return end && end[strspn(end, " \n")] && strpbrk(first, "0123456789") && !strstr(text, "\n{");
+    bool has_rows = end && end[strspn(end, " \n")] && strpbrk(first, "0123456789");
+    bool has_titles =
+        !strchr(text, '{') &&
+        (strcasestr(text, "power") || strcasestr(text, "stake") || strcasestr(text, "tokens") ||
+         strcspn(first, ",;\t|") < strcspn(first, "\n"));
+    return (has_rows || has_titles) && !strstr(text, "\n{");
 }
 
 /* --- parsing the text --- */
@@ -162,6 +167,14 @@ static bool parse_validator_list(char *text, size_t size, const struct file_job 
 
 /* --- files --- */
 
+/* Returns whether a whole line of text comes before any zero byte, as it does not in an archive. */
+static bool has_first_line(const char *text)
+{
+    while ((unsigned char)*text >= ' ' || *text == '\t')
+        text++;
+    return *text == '\n';
+}
+
 /* Returns whether the first bytes of the open file look like a list of validators. It does not move
  * the file's offset. */
 static bool file_is_validator_list(int descriptor)
@@ -169,7 +182,8 @@ static bool file_is_validator_list(int descriptor)
     char *raw = array_new(SNIFF_SIZE, 1), *clean = array_new(TEXT_ROOM(SNIFF_SIZE), 1);
     size_t size;
     ssize_t got = pread(descriptor, raw, SNIFF_SIZE, 0);
-    bool rows = got > 0 && !text_clean(raw, (size_t)got, clean, &size) && strlen(clean) == size &&
+    bool rows = got > 0 && !text_clean(raw, (size_t)got, clean, &size) &&
+                (strlen(clean) == size || has_first_line(clean)) &&
                 looks_like_validator_list(clean);
     free(raw);
     free(clean);

@@ -45,7 +45,13 @@ struct network_reading {
     char title[64];    /* its title, or the key in a list; can be empty */
     char decimal_mark; /* of a table; 0: its powers have no point and no comma */
     bool mark_is_open; /* the other mark gives the same shares */
-    uint32_t repeats;  /* validators with the name and the power of an earlier one */
+    uint32_t
+        repeats; /* validators with the name of an earlier one, and no address to tell them apart */
+    char repeated[INPUT_QUOTE_MAX]; /* one such name */
+    bool has_zone_column, has_status_column, has_date_column;
+    struct {
+        uint32_t zones, states, names;
+    } known;                                          /* for so many validators */
     char doubts[READING_DOUBTS_MAX][INPUT_ERROR_MAX]; /* what might have been misread */
     uint32_t doubt_count;
     struct left_out_row *left_out;

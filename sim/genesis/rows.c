@@ -277,6 +277,7 @@ static void read_zone(const struct validator_row *row, uint32_t v, uint32_t coun
     if (!reading->zones)
         reading->zones = array_new(count, sizeof *reading->zones);
     reading->zones[v] = (struct known_zone){true, minutes};
+    reading->known.zones++;
 }
 
 /* Adds a record for each row that counts, and the others to the reading. */
@@ -302,6 +303,8 @@ static void add_records(const struct validator_rows *rows, const struct power_su
         if (!*record->moniker)
             (void)snprintf(record->moniker, GENESIS_MONIKER_MAX, "validator %u", v);
         read_zone(row, v, sums->count, reading);
+        reading->known.states += *row->status != '\0';
+        reading->known.names += *row->name != '\0';
     }
 }
 
@@ -311,25 +314,35 @@ static int compare_addresses(const void *a, const void *b)
                   ((const struct genesis_record *const *)b)[0]->address, ADDRESS_SIZE);
 }
 
-static int compare_names_and_powers(const void *a, const void *b)
+static int compare_names(const void *a, const void *b)
 {
-    const struct genesis_record *x = *(const struct genesis_record *const *)a;
-    const struct genesis_record *y = *(const struct genesis_record *const *)b;
-    int by_name = strcmp(x->moniker, y->moniker);
-    return by_name ? by_name : (x->power > y->power) - (x->power < y->power);
+    return strcasecmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* Returns how many records are equal to an earlier one by this comparison of pointers to them. */
-static uint32_t count_repeats(const struct genesis *genesis,
-                              int (*compare)(const void *, const void *))
+/* Counts the validators whose name an earlier one has, unless an address or a key tells them apart. */
+static void count_repeated_names(const struct validator_rows *rows, struct network_reading *reading)
+{
+    const char **names = array_new(rows->count, sizeof *names);
+    uint32_t count = 0;
+    for (const struct validator_row *row = rows->list; row < rows->list + rows->count; row++)
+        if (!row->left_out && *row->name && !*row->address && !*row->key)
+            names[count++] = row->name;
+    qsort(names, count, sizeof *names, compare_names);
+    for (uint32_t i = 1; i < count; i++)
+        if (strcasecmp(names[i - 1], names[i]) == 0 && reading->repeats++ == 0)
+            (void)input_quote(names[i], reading->repeated);
+    free(names);
+}
+
+static uint32_t count_repeated_addresses(const struct genesis *genesis)
 {
     uint32_t repeats = 0;
     const void **all = array_new(genesis->record_count, sizeof *all);
     for (uint32_t i = 0; i < genesis->record_count; i++)
         all[i] = &genesis->records[i];
-    qsort(all, genesis->record_count, sizeof *all, compare);
+    qsort(all, genesis->record_count, sizeof *all, compare_addresses);
     for (uint32_t i = 1; i < genesis->record_count; i++)
-        repeats += compare(&all[i - 1], &all[i]) == 0;
+        repeats += compare_addresses(&all[i - 1], &all[i]) == 0;
     free(all);
     return repeats;
 }
@@ -351,6 +364,13 @@ bool rows_build_network(struct validator_rows *rows, struct genesis *genesis,
             "`query staking validators`, or a table with a column 'power' expected");
     if (!check_one_unit(rows, error) || !check_unit_words(rows, reading, error))
         return false;
+    count_repeated_names(rows, reading);
+    /* Two validators can have one name, but hardly a third of them. */
+    if (reading->has_date_column && 3 * reading->repeats >= sums.count)
+        return input_fail(
+            error,
+            "'%s' is listed twice, and %u rows in all repeat a name; keep the rows of one date",
+            reading->repeated, reading->repeats);
     doubt_unknown_states(rows, reading);
     totals_add_doubts(rows, reading);
     *genesis = (struct genesis){.initial_height = 1,
@@ -360,8 +380,7 @@ bool rows_build_network(struct validator_rows *rows, struct genesis *genesis,
                                 .kind = rows->is_staked ? CHAIN_OPEN : CHAIN_KIRA,
                                 .properties = genesis_properties_default(1)};
     add_records(rows, &sums, genesis, reading);
-    reading->repeats = count_repeats(genesis, compare_names_and_powers);
-    if (count_repeats(genesis, compare_addresses) == 0)
+    if (count_repeated_addresses(genesis) == 0)
         return true;
     genesis_clear(genesis);
     return input_fail(error, "a validator is in it twice; save each page once");

@@ -250,6 +250,23 @@ static uint32_t find_column(const struct table *table, const char *const *names)
     return NO_COLUMN;
 }
 
+/* Returns the column of time zones, whose title can have more words: "Operator timezone (UTC)". */
+static uint32_t find_zone_column(const struct table *table)
+{
+    char plain[ROWS_TITLE_MAX];
+    uint32_t column =
+        find_column(table, (const char *const[]){"timezone", "tz", "utcoffset", "utc", "zone",
+                                                 "gmt", "offset", "operatortz", "tzutc", NULL});
+    for (uint32_t c = 0; column == NO_COLUMN && table->titles && c < table->titles->count; c++) {
+        rows_normalize_name(table_get_cell(table->titles, c), plain);
+        bool names_base = strstr(plain, "utc") || strstr(plain, "gmt") || strstr(plain, "tz");
+        if (strstr(plain, "timezone") || strstr(plain, "zeitzone") ||
+            (names_base && (strstr(plain, "offset") || strstr(plain, "zone"))))
+            column = c;
+    }
+    return column;
+}
+
 /* Returns whether most of the first cells in the column are words. */
 static bool holds_words(const struct table *table, uint32_t column)
 {
@@ -298,7 +315,7 @@ static bool check_cell_count(const struct table *table, const struct table_line 
 
 /* Adds a row for each line below the titles. */
 static void add_rows(const struct table *table, uint32_t power, char mark,
-                     struct validator_rows *rows)
+                     struct validator_rows *rows, struct network_reading *reading)
 {
     uint32_t status =
         find_column(table, (const char *const[]){"status", "state", "validatorstatus", "bondstatus",
@@ -311,8 +328,7 @@ static void add_rows(const struct table *table, uint32_t power, char mark,
                                                  "bonded", "isbonded", NULL});
     uint32_t address =
         find_column(table, (const char *const[]){"address", "consensusaddress", NULL});
-    uint32_t zone = find_column(
-        table, (const char *const[]){"timezone", "tz", "utcoffset", "utc", "zone", NULL});
+    uint32_t zone = find_zone_column(table);
     const uint32_t taken[] = {power, status, jailed, active, zone};
     uint32_t name = find_name_column(table, taken, sizeof taken / sizeof *taken);
     const char *title = table_get_cell(table->titles, power);
@@ -336,6 +352,11 @@ static void add_rows(const struct table *table, uint32_t power, char mark,
         if (!*row->name && row->power < 0)
             row->name = line->cells;
     }
+    reading->has_zone_column = zone != NO_COLUMN;
+    reading->has_status_column = status != NO_COLUMN;
+    uint32_t date =
+        find_column(table, (const char *const[]){"date", "day", "timestamp", "snapshot", NULL});
+    reading->has_date_column = date != NO_COLUMN && date != name;
     rows->is_staked = strcmp(title, "tokens") == 0;
     rows->is_percent = strchr(title, '%') != NULL;
 }
@@ -398,7 +419,7 @@ static bool read_lines(const struct table_line *lines, uint32_t count,
         if (numbers_infer_mark(table_get_cell(&table.lines[i], column)) != MARK_NONE)
             reading->decimal_mark = mark;
     describe_table(&table, lines, column, reading);
-    add_rows(&table, column, mark, rows);
+    add_rows(&table, column, mark, rows, reading);
     doubt_shifted_cells(&table, column, rows, reading);
     return true;
 }

@@ -162,10 +162,18 @@ static void run_simulations(struct replay_job *job)
             played->row.strategy = "simulated turns";
         write_simulated_verdict(&played->row, together);
         job->rows[job->row_count++] = played->row;
+        if (!together && played->row.done < played->row.agents &&
+            history_find_chain_kind(&job->history) == CHAIN_OPEN)
+            cosmos_describe_too_heavy(job->records, job->history.validator_count,
+                                      &job->basis.network);
     }
     const char *at_most = job->analysis.halt ? ", at most until the chain continued" : "";
     char who[80] = "A forecast, in which all restart";
-    if (!forecast)
+    if (!forecast && job->analysis.halt)
+        (void)snprintf(who, sizeof who,
+                       "Simulated as if %" PRIu32 " had restarted, which a halt does not show",
+                       job->rows[1].agents);
+    else if (!forecast)
         (void)snprintf(who, sizeof who, "Simulated for the %" PRIu32 " that restarted",
                        job->rows[1].agents);
     (void)snprintf(job->note, sizeof job->note, "%s: the same powers and block time; %s%s.%s", who,
@@ -253,18 +261,19 @@ static void describe_votes(struct replay_job *job)
 
 /* --- outputs --- */
 
-/* Writes the HTML page, with the real history and the first simulated one. */
+/* Writes the HTML page, with the real history and a simulated one: that in turns, if anyone gets a turn. */
 static void write_html_page(struct replay_job *job, FILE *out)
 {
     struct block_history *history = &job->history;
     char sentence[SENTENCE_MAX];
     (void)snprintf(sentence, sizeof sentence, "blocks %" PRId64 " to %" PRId64,
                    history->blocks[0].height, history->blocks[history->block_count - 1].height);
+    uint32_t shown = job->row_count > 2 && job->played[1].history.bar_count > 0;
     struct report simulated = {.records = job->records,
                                .record_count = history->validator_count,
-                               .rows = &job->rows[1],
-                               .row_count = job->row_count - 1,
-                               .history = job->played[0].history};
+                               .rows = &job->rows[1 + shown],
+                               .row_count = 1,
+                               .history = job->played[shown].history};
     struct report report = {.chain_id = history->chain_id,
                             .source = job->note,
                             .basis = &job->basis,

@@ -10,6 +10,7 @@
 
 #define SLOWEST_MS 55000
 #define FASTEST_MS 100
+#define SURE_BLOCKS 5 /* beyond those that the chain forgives, each with a failed round */
 #define POWER_LOW 1000000
 #define POWER_HIGH INT64_C(1000000000000000)
 
@@ -127,17 +128,17 @@ static void init_simulated_row(struct result *row, const struct block_history *h
     }
 }
 
-/* Adds to the row who would be jailed. It is chance only when a validator is down, not for how
- * long, so each is named. */
+/* Adds to the row who would be jailed. One is named only if it is down for more than `sure_ms`, or lost. For the others it depends on who proposes. */
 static void count_jailed(const struct participants *participants,
-                         const struct block_history *history)
+                         const struct block_history *history, double sure_ms)
 {
     struct simulated_run *played = participants->played;
     struct genesis_record *records = array_new(participants->count, sizeof *records);
     bool *named = array_new(participants->count, sizeof *named);
     for (uint32_t i = 0; i < participants->count; i++) {
         history_describe_validator(history, participants->numbers[i], &records[i]);
-        named[i] = true;
+        named[i] =
+            participants->plans[i].reboot < 0 || (double)participants->plans[i].reboot > sure_ms;
     }
     jail_fill_result(participants->jail, records, named, &played->row.jail);
     for (uint32_t i = 0; i < played->row.jail.named_count; i++)
@@ -186,7 +187,10 @@ static void simulate_without_pauses(struct participants *participants,
         if (together && seconds > row->upgrade.standstill_s)
             row->upgrade.standstill_s = seconds;
     }
-    count_jailed(participants, history);
+    double forgiven = (double)(history->slashing_window - history->slashing_must);
+    count_jailed(participants, history,
+                 1000 * result.halted_s +
+                     (forgiven + SURE_BLOCKS) * (double)(config.block_ms + config.round_ms));
     jail_destroy(&participants->jail);
 }
 

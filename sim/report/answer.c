@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "proto/base/shown.h"
+#include "proto/base/input.h"
 
-#define CHANCE_TEXT_MAX 200
 #define REASONS_SHOWN 3
 
 /* --- figures as text --- */
@@ -21,12 +21,11 @@ static const char *write_percent(char text[WORDS_MAX], double share, uint64_t ru
     return words_fixed(text, 100 * share, decimals);
 }
 
-/* Writes "16 of 100 runs (16.0 %; 95 % interval 10.1 to 24.4 %)". */
-static const char *write_chance(char text[CHANCE_TEXT_MAX], uint64_t count, uint64_t runs)
+const char *answer_write_chance(char text[ANSWER_TEXT_MAX], uint64_t count, uint64_t runs)
 {
     char n[2][WORDS_MAX], p[3][WORDS_MAX];
     struct report_chance c = summary_estimate_chance(count, runs);
-    (void)snprintf(text, CHANCE_TEXT_MAX, "%s of %s run%s (%s %%; 95 %% interval %s to %s %%)",
+    (void)snprintf(text, ANSWER_TEXT_MAX, "%s of %s run%s (%s %%; 95 %% interval %s to %s %%)",
                    words_number(n[0], count), words_number(n[1], runs), words_plural(runs),
                    write_percent(p[0], c.share, runs), write_percent(p[1], c.low, runs),
                    write_percent(p[2], c.high, runs));
@@ -79,11 +78,69 @@ const char *answer_name_failed_upgrade(const struct summary *summaries, uint32_t
                : "The new version does not come up";
 }
 
+const char *answer_name_long_halt(char text[ANSWER_TEXT_MAX], const struct summary *s)
+{
+    char time[INPUT_DURATION_MAX];
+    bool is_open = s->cut_short > 0 && s->long_halts > 0 &&
+                   (s->spreads[SPREAD_HALTED].max >= REPORT_NEVER ||
+                    (s->upgrade && s->spreads[SPREAD_STANDSTILL].count < s->runs));
+    input_duration_text(words_ms(s->long_s), time);
+    (void)snprintf(text, ANSWER_TEXT_MAX, "The chain halts for over %s%s", time,
+                   is_open ? ", or beyond the end of the simulation," : "");
+    return text;
+}
+
+const char *answer_write_help(char text[ANSWER_TEXT_MAX], const struct summary *s)
+{
+    char needed[WORDS_MAX], least[WORDS_MAX], most[WORDS_MAX];
+    const struct report_spread *had = &s->spreads[SPREAD_UNATTENDED];
+    if (had->count == 0)
+        return NULL;
+    report_weight(least, true, (uint64_t)had->min);
+    report_weight(most, true, (uint64_t)had->max);
+    if (s->needed >= UNATTENDED_NEVER)
+        (void)snprintf(
+            text, ANSWER_TEXT_MAX,
+            "a long halt is not rarer than 1 in %d even if all voting power upgrades unattended.",
+            RARE_IN);
+    else if (s->needed > 0)
+        (void)snprintf(
+            text, ANSWER_TEXT_MAX,
+            "a long halt is rarer than 1 in %d if at least %s of the voting power upgrades unattended; in these runs %s%s%s does.",
+            RARE_IN, report_weight(needed, true, (uint64_t)s->needed), least,
+            had->max > had->min ? " to " : "", had->max > had->min ? most : "");
+    else
+        (void)snprintf(
+            text, ANSWER_TEXT_MAX,
+            "a long halt is rarer than 1 in %d even if no voting power upgrades unattended.",
+            RARE_IN);
+    return text;
+}
+
+/* Adds the median and the bad case to the headline. */
+static void describe_duration(struct answer *answer, const struct summary *s)
+{
+    char time[WORDS_MAX];
+    const struct report_spread *spread = &s->spreads[summary_get_main_figure(s)];
+    if (spread->median < 0 || spread->median >= REPORT_NEVER)
+        return;
+    answer_headline(answer, "In half of all runs, %s %s.",
+                    s->upgrade ? "the chain halts for at most" : "the restarts are done within",
+                    answer_write_time(time, s, spread->median));
+    if (spread->most < REPORT_NEVER)
+        answer_headline(answer, "In the bad case, 1 run in 20, it is %s or more.",
+                        answer_write_time(time, s, spread->most));
+    else
+        answer_headline(answer, "In the bad case, 1 run in 20, no end is seen.");
+}
+
 static void write_headline(struct answer *answer, const struct summary *s)
 {
-    char runs[WORDS_MAX], count[WORDS_MAX], time[WORDS_MAX];
-    double median = s->spreads[summary_get_main_figure(s)].median;
+    char runs[WORDS_MAX], count[WORDS_MAX], what[ANSWER_TEXT_MAX], chance[ANSWER_TEXT_MAX];
     words_number(runs, s->runs);
+    answer_headline(answer, "%s in %s.", answer_name_long_halt(what, s),
+                    answer_write_chance(chance, s->long_halts, s->runs));
+    describe_duration(answer, s);
     if (s->halts)
         answer_headline(answer, "%s in %s of %s run%s.",
                         s->upgrade ? answer_name_failed_upgrade(s, 1) : "The chain halts",
@@ -92,10 +149,6 @@ static void write_headline(struct answer *answer, const struct summary *s)
         answer_headline(answer, "%s in %s of %s run%s.",
                         s->upgrade ? "The new version comes up" : "The chain continues", runs, runs,
                         words_plural(s->runs));
-    if (median >= 0 && median < REPORT_NEVER)
-        answer_headline(answer, "In half of all runs, %s %s.",
-                        s->upgrade ? "the chain halts for at most" : "the restarts are done within",
-                        answer_write_time(time, s, median));
     if (s->finished < s->runs && (!s->upgrade || s->runs - s->finished > s->halts))
         answer_headline(answer, "%s in %s run%s.",
                         s->upgrade ? "The upgrade does not finish" : "The restarts do not finish",
@@ -106,30 +159,35 @@ static void write_headline(struct answer *answer, const struct summary *s)
                         words_number(count, s->jails), words_plural(s->jails));
     if (s->violations)
         answer_headline(answer, "Invariants are violated.");
-    answer->good = s->runs && !s->halts && s->finished == s->runs && !s->jails && !s->violations;
+    answer->is_rare = summary_is_long_halt_rare(s);
+    answer->good =
+        answer->is_rare && !s->halts && s->finished == s->runs && !s->jails && !s->violations;
 }
 
 static void add_jail_findings(struct sheet *findings, const struct summary *s)
 {
-    char chance[CHANCE_TEXT_MAX];
+    char chance[ANSWER_TEXT_MAX];
     if (!s->spreads[SPREAD_JAILED].count)
         return;
     sheet_add(findings, "A validator would be jailed in %s.",
-              write_chance(chance, s->jails, s->runs));
+              answer_write_chance(chance, s->jails, s->runs));
     for (uint32_t i = 0; i < s->jailed.count; i++)
         sheet_add(findings, "Jailed in %s: %s",
-                  write_chance(chance, s->jailed.list[i].runs, s->runs), s->jailed.list[i].text);
+                  answer_write_chance(chance, s->jailed.list[i].runs, s->runs),
+                  s->jailed.list[i].text);
 }
 
 static void add_findings(struct sheet *findings, const struct summary *s)
 {
-    char chance[CHANCE_TEXT_MAX], count[WORDS_MAX];
+    char chance[ANSWER_TEXT_MAX], help[ANSWER_TEXT_MAX], count[WORDS_MAX];
+    if (answer_write_help(help, s))
+        sheet_add(findings, "A%s", help + 1);
     sheet_add(findings, "%s in %s.",
               s->upgrade ? answer_name_failed_upgrade(s, 1) : "The chain halts",
-              write_chance(chance, s->halts, s->runs));
+              answer_write_chance(chance, s->halts, s->runs));
     sheet_add(findings, "%s in %s.",
               s->upgrade ? "The upgrade does not finish" : "The restarts do not finish",
-              write_chance(chance, s->runs - s->finished, s->runs));
+              answer_write_chance(chance, s->runs - s->finished, s->runs));
     for (uint32_t i = 0; i < s->reasons.count && i < REASONS_SHOWN; i++)
         sheet_add(findings, "Why, in %s run%s: %s.", words_number(count, s->reasons.list[i].runs),
                   words_plural(s->reasons.list[i].runs), s->reasons.list[i].text);
@@ -185,7 +243,7 @@ static void add_spreads(struct sheet *sheet, const struct summary *s)
 
 /* What decides the columns of a comparison. */
 struct comparison {
-    bool upgrades, restarts, unfinished, jails, enrolment;
+    bool upgrades, restarts, halts, unfinished, jails, enrolment;
 };
 
 static struct comparison survey_summaries(const struct answer *answer)
@@ -195,6 +253,7 @@ static struct comparison survey_summaries(const struct answer *answer)
         const struct summary *s = &answer->summaries[i];
         has.upgrades |= s->upgrade;
         has.restarts |= s->runs && !s->upgrade;
+        has.halts |= s->halts > 0;
         has.unfinished |= s->finished < s->runs;
         has.jails |= s->jails > 0;
         has.enrolment |= s->enrolment;
@@ -202,11 +261,9 @@ static struct comparison survey_summaries(const struct answer *answer)
     return has;
 }
 
-void answer_add_columns(struct answer *answer)
+static void add_failure_columns(struct answer *answer, struct comparison has)
 {
     struct sheet *sheet = &answer->compared;
-    struct comparison has = survey_summaries(answer);
-    answer->labels = sheet->columns;
     if (!has.restarts && may_come_up_later(answer->summaries, answer->count))
         sheet_add_column(sheet, "not up at", "the end");
     else if (has.upgrades)
@@ -215,6 +272,25 @@ void answer_add_columns(struct answer *answer)
     else
         sheet_add_column(sheet, "chain", "halts");
     sheet_add_column(sheet, "95 %", "interval");
+}
+
+static void add_chance_cells(struct sheet *sheet, uint64_t count, uint64_t runs)
+{
+    char a[WORDS_MAX], b[WORDS_MAX];
+    struct report_chance c = summary_estimate_chance(count, runs);
+    sheet_add(sheet, "%s %%", write_percent(a, c.share, runs));
+    sheet_add(sheet, "%s to %s %%", write_percent(a, c.low, runs), write_percent(b, c.high, runs));
+}
+
+void answer_add_columns(struct answer *answer)
+{
+    struct sheet *sheet = &answer->compared;
+    struct comparison has = survey_summaries(answer);
+    answer->labels = sheet->columns;
+    sheet_add_column(sheet, "long", "halt");
+    sheet_add_column(sheet, "95 %", "interval");
+    if (has.halts)
+        add_failure_columns(answer, has);
     sheet_add_column(sheet, "", "runs");
     if (has.unfinished)
         sheet_add_column(sheet, "runs not", "finished");
@@ -232,10 +308,9 @@ void answer_add_columns(struct answer *answer)
 
 void answer_add_figures(struct answer *answer, const struct summary *s)
 {
-    char a[WORDS_MAX], b[WORDS_MAX];
+    char a[WORDS_MAX];
     struct sheet *sheet = &answer->compared;
     struct comparison has = survey_summaries(answer);
-    struct report_chance c = summary_estimate_chance(s->halts, s->runs);
     const struct report_spread *halt = &s->spreads[s->upgrade ? SPREAD_STANDSTILL : SPREAD_HALTED];
     const double times[] = {halt->median, halt->most, s->spreads[SPREAD_MAKESPAN].median,
                             s->spreads[SPREAD_MAKESPAN].most};
@@ -245,9 +320,9 @@ void answer_add_figures(struct answer *answer, const struct summary *s)
             sheet_add(sheet, "%s", "");
         return;
     }
-    sheet_add(sheet, "%s %%", write_percent(a, c.share, s->runs));
-    sheet_add(sheet, "%s to %s %%", write_percent(a, c.low, s->runs),
-              write_percent(b, c.high, s->runs));
+    add_chance_cells(sheet, s->long_halts, s->runs);
+    if (has.halts)
+        add_chance_cells(sheet, s->halts, s->runs);
     sheet_add(sheet, "%s", words_number(a, s->runs));
     if (has.unfinished)
         sheet_add(sheet, "%s", words_number(a, s->runs - s->finished));

@@ -5,10 +5,12 @@
 
 #include "sim/report/summary.h"
 
-#define ANSWER_HEADLINE_MAX 1200
+#define ANSWER_HEADLINE_MAX 2400
+#define ANSWER_TEXT_MAX 300
 
 struct answer {                         /* starts as zeros */
     char headline[ANSWER_HEADLINE_MAX]; /* about all runs */
+    bool is_rare;                       /* a long halt is, which gives the headline its colour */
     bool good;                          /* nothing went wrong in any of them */
     struct sheet findings;              /* sentences, with the probabilities */
     struct sheet figures;               /* the spreads of one summary; empty for a grid */
@@ -36,6 +38,15 @@ __attribute__((format(printf, 2, 3))) void answer_headline(struct answer *answer
 
 /* Writes one of the summary's durations, or the word for one that did not end. */
 const char *answer_write_time(char text[WORDS_MAX], const struct summary *summary, double seconds);
+
+/* Writes "16 of 100 runs (16.0 %; 95 % interval 10.1 to 24.4 %)". */
+const char *answer_write_chance(char text[ANSWER_TEXT_MAX], uint64_t count, uint64_t runs);
+
+/* Writes "The chain halts for over 30m". */
+const char *answer_name_long_halt(char text[ANSWER_TEXT_MAX], const struct summary *summary);
+
+/* Writes what would make a long halt rare, as a sentence that begins in lower case. Returns NULL if no run tells. */
+const char *answer_write_help(char text[ANSWER_TEXT_MAX], const struct summary *summary);
 
 /* Returns the start of a sentence about the runs that did not end on the new version. */
 const char *answer_name_failed_upgrade(const struct summary *summaries, uint32_t count);

@@ -24,6 +24,30 @@ static bool halts_clearly_less(const struct summary *a, const struct summary *b)
     return estimate_halts(a).high < estimate_halts(b).low;
 }
 
+static struct report_chance estimate_long_halts(const struct summary *s)
+{
+    return summary_estimate_chance(s->long_halts, s->runs);
+}
+
+static bool is_clearly_safer(const struct summary *a, const struct summary *b)
+{
+    return estimate_long_halts(a).high < estimate_long_halts(b).low;
+}
+
+static bool has_clearly_shorter_bad_case(const struct summary *a, const struct summary *b)
+{
+    return get_main_spread(a)->most >= 0 && a->upgrade == b->upgrade &&
+           get_main_spread(a)->most_high < get_main_spread(b)->most_low;
+}
+
+/* Orders cells by the chance of a long halt, and where that is the same, by the bad case. */
+static bool is_better(const struct summary *a, const struct summary *b)
+{
+    if (a->long_halts * b->runs != b->long_halts * a->runs)
+        return a->long_halts * b->runs < b->long_halts * a->runs;
+    return get_main_spread(a)->most < get_main_spread(b)->most;
+}
+
 static bool is_clearly_faster(const struct summary *a, const struct summary *b)
 {
     return get_main_spread(a)->median >= 0 && a->upgrade == b->upgrade &&
@@ -39,9 +63,9 @@ static bool has_too_few_runs(const struct answer *answer)
     return false;
 }
 
-/* The cells at both ends, by their probability of a halt and by their median. */
+/* The cells at both ends, by is_better(), by their probability of any halt, by their median and by their bad case. */
 struct extremes {
-    const struct summary *safest, *riskiest, *fastest, *slowest;
+    const struct summary *best, *worst, *safest, *riskiest, *fastest, *slowest, *shortest, *longest;
     uint64_t runs, halts, unfinished, jails, violations;
 };
 
@@ -53,7 +77,16 @@ static struct extremes find_extremes(const struct summary *cells, uint32_t count
         if (s->runs == 0)
             continue;
         if (!e.safest)
-            e.safest = e.riskiest = e.fastest = e.slowest = s;
+            e.best = e.worst = e.shortest = e.longest = e.safest = e.riskiest = e.fastest =
+                e.slowest = s;
+        if (is_better(s, e.best))
+            e.best = s;
+        if (is_better(e.worst, s))
+            e.worst = s;
+        if (get_main_spread(s)->most < get_main_spread(e.shortest)->most)
+            e.shortest = s;
+        if (get_main_spread(s)->most > get_main_spread(e.longest)->most)
+            e.longest = s;
         if (estimate_halts(s).share < estimate_halts(e.safest).share)
             e.safest = s;
         if (estimate_halts(s).share > estimate_halts(e.riskiest).share)
@@ -76,6 +109,53 @@ static const char *write_label(char text[LABEL_MAX], const struct summary *s)
 {
     (void)snprintf(text, LABEL_MAX, "%s%s%s", s->vary[0], s->vary[1][0] ? " and " : "", s->vary[1]);
     return text;
+}
+
+/* All cells have the same seeds, so their runs cannot be added up to a narrower interval. */
+static void describe_long_halts(struct answer *answer, const struct extremes *e)
+{
+    char what[ANSWER_TEXT_MAX], least[ANSWER_TEXT_MAX], most[ANSWER_TEXT_MAX], low[LABEL_MAX],
+        high[LABEL_MAX];
+    answer_name_long_halt(what, e->worst);
+    answer_write_chance(least, e->best->long_halts, e->best->runs);
+    answer_write_chance(most, e->worst->long_halts, e->worst->runs);
+    if (is_clearly_safer(e->best, e->worst))
+        answer_headline(answer, "%s in %s with %s, and in %s with %s.", what, least,
+                        write_label(low, e->best), most, write_label(high, e->worst));
+    else if (strcmp(least, most) == 0)
+        answer_headline(answer, "%s in %s with each value.", what, most);
+    else
+        answer_headline(answer, "%s in up to %s; the values are within chance of each other.", what,
+                        most);
+}
+
+static void describe_bad_cases(struct answer *answer, const struct extremes *e)
+{
+    char least[WORDS_MAX], most[WORDS_MAX], low[LABEL_MAX], high[LABEL_MAX];
+    double shortest = get_main_spread(e->shortest)->most,
+           longest = get_main_spread(e->longest)->most;
+    if (shortest < 0 || shortest >= REPORT_NEVER || e->shortest->upgrade != e->longest->upgrade)
+        return;
+    const char *what = e->shortest->upgrade ? "halt" : "makespan";
+    const char *worst =
+        longest < REPORT_NEVER ? answer_write_time(most, e->longest, longest) : "without an end";
+    answer_write_time(least, e->shortest, shortest);
+    if (!has_too_few_runs(answer) && has_clearly_shorter_bad_case(e->shortest, e->longest))
+        answer_headline(answer,
+                        "In the bad case, 1 run in 20, the %s is %s with %s, and %s with %s.", what,
+                        least, write_label(low, e->shortest), worst, write_label(high, e->longest));
+    else
+        answer_headline(answer, "In the bad case, 1 run in 20, the %s is %s%s.", what,
+                        longest < REPORT_NEVER ? "up to " : "", worst);
+}
+
+/* Adds what would help in the best cell, or in the worst if that one needs no help. */
+static void describe_help(struct answer *answer, const struct extremes *e)
+{
+    char help[ANSWER_TEXT_MAX], label[LABEL_MAX];
+    const struct summary *cell = summary_is_long_halt_rare(e->best) ? e->worst : e->best;
+    if (answer_write_help(help, cell))
+        sheet_add(&answer->findings, "With %s, %s", write_label(label, cell), help);
 }
 
 static void describe_halts(struct answer *answer, const struct extremes *e)
@@ -130,24 +210,18 @@ static bool differs_only_in_hour(const struct summary *a, const struct summary *
     return b->runs > 0 && strcmp(a->vary[!axis], b->vary[!axis]) == 0;
 }
 
-/* Returns the fastest of the cells like `first` that halt not clearly more often than any other. */
+/* Returns the best of the cells like `first`. */
 static const struct summary *find_best_hour(const struct answer *answer,
                                             const struct summary *first, int axis)
 {
-    const struct summary *end = answer->summaries + answer->count, *safest = first, *best = NULL;
-    for (const struct summary *s = first; s < end; s++)
-        if (differs_only_in_hour(first, s, axis) &&
-            estimate_halts(s).share < estimate_halts(safest).share)
-            safest = s;
-    for (const struct summary *s = first; s < end; s++)
-        if (differs_only_in_hour(first, s, axis) && !halts_clearly_less(safest, s) &&
-            (!best || get_main_spread(s)->median < get_main_spread(best)->median))
+    const struct summary *best = first;
+    for (const struct summary *s = first; s < answer->summaries + answer->count; s++)
+        if (differs_only_in_hour(first, s, axis) && is_better(s, best))
             best = s;
     return best;
 }
 
-/* Adds a finding about the best hour among the cells like `first`. With one axis it is the start of
- * the headline. */
+/* Adds a finding about the best hour among the cells like `first`. With one axis it is in the headline too. */
 static void describe_best_hour(struct answer *answer, const struct summary *first, int axis)
 {
     char equals[EQUALS_MAX] = "";
@@ -158,7 +232,7 @@ static void describe_best_hour(struct answer *answer, const struct summary *firs
     for (const struct summary *s = first; s < answer->summaries + answer->count; s++) {
         if (s == best || !differs_only_in_hour(first, s, axis))
             continue;
-        if (halts_clearly_less(best, s) || is_clearly_faster(best, s))
+        if (is_clearly_safer(best, s) || has_clearly_shorter_bad_case(best, s))
             any_worse = true;
         else if (used < sizeof equals)
             used += (size_t)snprintf(equals + used, sizeof equals - used, "%s%s", used ? ", " : "",
@@ -236,10 +310,13 @@ void answer_describe_grid(struct answer *answer, const struct summary *cells, ui
         answer_headline(answer, "No run was completed.");
         return;
     }
+    describe_long_halts(answer, &e);
     if (!has_too_few_runs(answer))
         describe_best_hours(answer);
-    describe_halts(answer, &e);
     describe_durations(answer, &e);
+    describe_bad_cases(answer, &e);
+    describe_halts(answer, &e);
+    describe_help(answer, &e);
     if (has_too_few_runs(answer))
         answer_headline(
             answer,
@@ -252,7 +329,8 @@ void answer_describe_grid(struct answer *answer, const struct summary *cells, ui
                         words_number(number, e.jails), words_plural(e.jails));
     if (e.violations)
         answer_headline(answer, "Invariants are violated.");
-    answer->good = !e.halts && !e.unfinished && !e.jails && !e.violations;
+    answer->is_rare = summary_is_long_halt_rare(e.worst);
+    answer->good = answer->is_rare && !e.halts && !e.unfinished && !e.jails && !e.violations;
     answer_explain_words(answer);
     describe_cells(answer);
 }

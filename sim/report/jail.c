@@ -130,10 +130,17 @@ void jail_describe(const struct report_jail *jail, bool cut_short, struct sheet 
                                  jail->named[i].moniker);
     if (unlisted)
         used += (size_t)snprintf(names + used, sizeof names - used, ", %" PRIu32 " more", unlisted);
+    const char *open = cut_short ? " More could follow after the simulation ends." : "";
+    report_weight(share, true, jail->power);
     if (jail->by_chance)
-        (void)snprintf(names + used, sizeof names - used, "%s%" PRIu32 " drawn by chance",
-                       used ? ", and " : "", jail->by_chance);
-    sheet_add(sentences, "Would be jailed, with %s of the voting power: %s.%s",
-              report_weight(share, true, jail->power), names,
-              cut_short ? " More could follow after the simulation ends." : "");
+        (void)snprintf(names + used, sizeof names - used,
+                       ". That share includes %" PRIu32 " drawn by chance", jail->by_chance);
+    if (used > 0)
+        sheet_add(sentences, "Would be jailed, with %s of the voting power: %s.%s", share, names,
+                  open);
+    else
+        sheet_add(sentences,
+                  "%" PRIu32
+                  " validator%s, drawn by chance, would be jailed, with %s of the voting power.%s",
+                  jail->by_chance, words_plural(jail->by_chance), share, open);
 }

@@ -314,6 +314,11 @@ static void put_command(FILE *out, const struct result *row)
     free(command);
 }
 
+static void put_needed(FILE *out, double needed)
+{
+    put_number(out, "unattended_needed", needed < UNATTENDED_NEVER ? needed : -1, 0);
+}
+
 void report_json(FILE *out, const struct result *row)
 {
     fputs("{\"strategy\":", out);
@@ -326,6 +331,9 @@ void report_json(FILE *out, const struct result *row)
     put_real_halts(out, row);
     put_command(out, row);
     basis_write_json(out, row->summarised ? NULL : row->basis, false);
+    put_number(out, "unattended_power", row->unattended.known ? (double)row->unattended.power : -1,
+               0);
+    put_needed(out, row->unattended.known ? (double)row->unattended.needed : -1);
     fputs("}\n", out);
 }
 
@@ -436,5 +444,12 @@ void report_json_summary(FILE *out, const struct summary *s)
         put_shard(out, &s->part);
     report_json_member(out, "command", s->basis ? s->basis->command : NULL);
     basis_write_json(out, s->basis, false);
+    put_number(out, "long_s", s->long_s, 3);
+    put_count(out, "long_halts", s->long_halts);
+    put_chance(out, "long_halt", s->long_halts, s->runs);
+    if (s->spreads[SPREAD_UNATTENDED].count) {
+        put_spread(out, "unattended_power", &s->spreads[SPREAD_UNATTENDED], 1);
+        put_needed(out, s->needed);
+    }
     fputs("}\n", out);
 }

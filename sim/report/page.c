@@ -10,6 +10,7 @@
 #include "proto/base/encoding.h"
 #include "sim/report/answer.h"
 #include "sim/report/jail.h"
+#include "sim/report/public.h"
 
 /* --- the data --- */
 
@@ -28,6 +29,15 @@ static void write_seconds(FILE *out, double seconds)
     fputs(seconds >= 0 && seconds < REPORT_NEVER ? words_fixed(text, seconds, 3) : "null", out);
 }
 
+static void write_sentences(FILE *out, const char *key, const struct sheet *sentences)
+{
+    struct sheet shown = {.count = 0};
+    public_copy_sentences(&shown, sentences);
+    fprintf(out, ",\"%s\":", key);
+    sheet_write_json(out, &shown);
+    sheet_clear(&shown);
+}
+
 /* Writes the JSON members "rows", "verdicts" and "halts_s", with one entry for each result, and
  * "jail", with the sentence about the first one. */
 static void write_result_rows(FILE *out, const struct report *r)
@@ -44,7 +54,9 @@ static void write_result_rows(FILE *out, const struct report *r)
     fputs("],\"verdicts\":[", out);
     for (uint32_t i = 0; i < r->row_count; i++) {
         fputs(i ? "," : "", out);
-        report_json_string(out, report_verdict(&r->rows[i], verdict));
+        (void)report_verdict(&r->rows[i], verdict);
+        public_drop_options(verdict);
+        report_json_string(out, verdict);
     }
     fputs("],\"halts_s\":[", out);
     for (uint32_t i = 0; i < r->row_count; i++) {
@@ -53,8 +65,8 @@ static void write_result_rows(FILE *out, const struct report *r)
     }
     struct sheet jail = {.count = 0};
     jail_describe(&r->rows[0].jail, r->rows[0].cut_short && !r->real, &jail);
-    fputs("],\"jail\":", out);
-    sheet_write_json(out, &jail);
+    fputc(']', out);
+    write_sentences(out, "jail", &jail);
     sheet_clear(&jail);
     fputc(',', out);
 }
@@ -128,8 +140,14 @@ static void write_basis(FILE *out, const struct basis *basis)
 {
     fputs("\"basis\":{\"command\":", out);
     report_json_string(out, basis->command);
-    basis_write_json(out, basis, true);
-    write_sheet_member(out, "notes", &basis->notes);
+    struct basis shown = {.command = NULL};
+    public_copy_sentences(&shown.network, &basis->network);
+    sheet_append(&shown.assumed, &basis->assumed);
+    for (uint32_t i = 0; i < shown.assumed.count; i++)
+        public_drop_options(shown.assumed.cells[i]);
+    basis_write_json(out, &shown, true);
+    basis_clear(&shown);
+    write_sentences(out, "notes", &basis->notes);
     fputs("},", out);
 }
 
@@ -138,11 +156,15 @@ static void write_answer(FILE *out, const struct answer *answer)
 {
     fprintf(out, "\"answer\":{\"good\":%s,\"labels\":%" PRIu32, answer->good ? "true" : "false",
             answer->labels);
-    report_json_member(out, "headline", answer->headline);
-    write_sheet_member(out, "findings", &answer->findings);
+    char headline[ANSWER_HEADLINE_MAX];
+    memcpy(headline, answer->headline, sizeof headline);
+    public_drop_options(headline);
+    fprintf(out, ",\"rare\":%s", answer->is_rare ? "true" : "false");
+    report_json_member(out, "headline", headline);
+    write_sentences(out, "findings", &answer->findings);
     write_sheet_member(out, "figures", &answer->figures);
     write_sheet_member(out, "compared", &answer->compared);
-    write_sheet_member(out, "remarks", &answer->remarks);
+    write_sentences(out, "remarks", &answer->remarks);
     fputs(",\"percentiles\":[", out);
     for (int i = 0; i < PERCENTILES; i++) {
         fputs(i ? "," : "", out);
@@ -157,7 +179,7 @@ static void write_summaries(FILE *out, const struct answer *answer)
     fputs("\"summaries\":[", out);
     for (uint32_t i = 0; answer && i < answer->count; i++) {
         struct summary summary = answer->summaries[i];
-        summary.spreads[SPREAD_WALL] = (struct report_spread){-1, -1, -1, -1, -1, -1, 0};
+        summary.spreads[SPREAD_WALL] = (struct report_spread){-1, -1, -1, -1, -1, -1, 0, -1, -1};
         summary.missed = NULL;
         summary.basis = NULL;
         fputs(i ? "," : "", out);
@@ -176,6 +198,8 @@ static void write_report_json(FILE *out, const struct report *report)
         write_answer(out, report->answer);
     fprintf(out, "\"real_names\":%s,", report->real_names ? "true" : "false");
     write_string_member(out, "chain_id", report->chain_id);
+    write_string_member(out, "version", STAGGER_VERSION);
+    fprintf(out, "\"long_ms\":%" PRId64 ",", words_ms(report->long_s));
     write_string_member(out, "ran", report->ran);
     write_string_member(out, "real", report->real);
     fputs("\"runs\":[", out);
@@ -208,6 +232,8 @@ static void write_script_safe_json(FILE *out, const struct report *report)
     write_report_json(memory, report);
     int failed = fclose(memory);
     assert(failed == 0);
+    if (report->basis)
+        public_drop_folders(text, report->basis);
     for (const char *at = text; *at;) {
         size_t plain = strcspn(at, "<");
         fwrite(at, 1, plain, out);

@@ -85,6 +85,15 @@ struct report_jail { /* who would be jailed: jail.h */
     } named[JAILED_NAMED_MAX];
 };
 
+#define UNATTENDED_NEVER 1001
+
+struct report_unattended { /* thousandths of the voting power in an upgrade */
+    bool known;
+    uint32_t power; /* which has not waited for a person */
+    uint32_t
+        needed; /* for a halt that is not long; UNATTENDED_NEVER: not even all of it is enough */
+};
+
 struct report_halt {        /* a time without a block that slow rounds do not explain */
     int64_t from_ms, to_ms; /* on the clock of the points */
     uint64_t height;        /* of a real chain: the last block before it */
@@ -120,6 +129,7 @@ struct result { /* keys and units as in the results file, one row a run */
     char verdict[REPORT_VERDICT_MAX / 2];
     bool cut_short; /* the simulation ended while more could still happen */
     struct report_jail jail;
+    struct report_unattended unattended;
     const struct report_halt *real_halts; /* of a real chain; borrowed */
     uint32_t real_halt_count;
     const struct basis *basis; /* borrowed; NULL: not known */
@@ -170,6 +180,7 @@ void history_clear(struct report_history *history);
 struct answer;
 struct report { /* everything borrowed */
     const char *chain_id;
+    double long_s;       /* a longer halt is a long one; 0: none is */
     const char *source;  /* the genesis file's name, or what synthetic network it was */
     const char *command; /* that repeats the run, if there is no basis */
     const char *charter; /* in one line */
@@ -216,6 +227,9 @@ const char *report_explain_unfinished(const struct result *row);
 void report_drop_open_durations(struct result *row);
 
 bool report_is_on_new_version(const struct result *row);
+
+/* Whether there was no block for more than `long_s`. A halt whose end is not known counts. */
+bool report_has_long_halt(const struct result *row, double long_s);
 
 /* The time without blocks as people are told it: whole halts where they are known, otherwise halted_s; or REPORT_NEVER. */
 double report_get_shown_halt_s(const struct result *row);

@@ -12,6 +12,7 @@
 
 struct tally_sample {
     uint64_t seed;
+    double halt_s;
     double values[SPREAD_COUNT]; /* below 0: the run has no such figure */
 };
 
@@ -49,19 +50,33 @@ static double round_to_ms(double seconds)
     return seconds < 0 ? -1 : (double)words_ms(seconds) / 1000;
 }
 
+static double measure_halt_s(const struct result *row)
+{
+    double seconds = row->upgrade.kind[0] ? row->upgrade.standstill_s : row->halted_s;
+    return row->chain_stopped_for_good || seconds < 0 ? REPORT_NEVER : round_to_ms(seconds);
+}
+
+bool report_has_long_halt(const struct result *row, double long_s)
+{
+    return measure_halt_s(row) > long_s;
+}
+
 static struct tally_sample take_sample(const struct result *row)
 {
     bool stopped = row->chain_stopped_for_good;
     double standstill_s = stopped ? REPORT_NEVER : round_to_ms(row->upgrade.standstill_s);
     return (struct tally_sample){
         row->seed,
+        measure_halt_s(row),
         {[SPREAD_MAKESPAN] = report_is_finished(row) ? round_to_ms(row->makespan_s) : REPORT_NEVER,
          [SPREAD_LIVE] = (double)row->min_live,
          [SPREAD_WALL] = row->wall_s,
          [SPREAD_HALTED] = stopped ? REPORT_NEVER : round_to_ms(row->halted_s),
          [SPREAD_STANDSTILL] = row->upgrade.kind[0] ? standstill_s : -1,
          [SPREAD_WAIT] = row->wait_s > 0 ? round_to_ms(row->wait_s) : -1,
-         [SPREAD_JAILED] = row->jail.known ? (double)row->jail.count : -1}};
+         [SPREAD_JAILED] = row->jail.known ? (double)row->jail.count : -1,
+         [SPREAD_UNATTENDED] = row->unattended.known ? (double)row->unattended.power : -1,
+         [SPREAD_NEEDED] = row->unattended.known ? (double)row->unattended.needed : -1}};
 }
 
 /* --- counting --- */
@@ -149,17 +164,20 @@ static double pick_percentile(const double *values, uint64_t count, uint64_t per
 }
 
 /* Sorts the values and returns their spread. The median is the mean of the middle two. Its interval
- * lies between the ranks n / 2 -+ 0.98 sqrt(n), whatever the distribution is. */
+ * lies between the ranks n / 2 -+ 0.98 sqrt(n), whatever the distribution is. That of the 95th percentile is found alike; with too few runs for it, it reaches down to the median's. */
 static struct report_spread measure_spread(double *values, uint64_t count)
 {
     if (count == 0)
-        return (struct report_spread){-1, -1, -1, -1, -1, -1, 0};
+        return (struct report_spread){-1, -1, -1, -1, -1, -1, 0, -1, -1};
     qsort(values, count, sizeof *values, compare_values);
     double upper = values[count / 2];
     double rank = (double)count / 2 - Z_95 / 2 * find_square_root((double)count);
     uint64_t outside = rank > 1 ? (uint64_t)rank - 1 : 0;
+    double tail = 0.05 * (double)count, doubt = Z_95 * find_square_root(0.95 * tail);
     return (struct report_spread){
         .min = values[0],
+        .most_low = values[tail > doubt ? count - 2 - (uint64_t)(tail + doubt) : outside],
+        .most_high = values[count - 1 - (tail > doubt ? (uint64_t)(tail - doubt) : 0)],
         .median = upper < REPORT_NEVER ? (values[(count - 1) / 2] + upper) / 2 : REPORT_NEVER,
         .most = pick_percentile(values, count, 95),
         .max = values[count - 1],
@@ -204,9 +222,12 @@ static int compare_most_frequent_first(const void *a, const void *b)
     return strcmp(x->text, y->text);
 }
 
-struct summary tally_summarise(struct tally *tally)
+struct summary tally_summarise(struct tally *tally, double long_s)
 {
     struct summary s = tally->counted;
+    s.long_s = long_s;
+    for (uint64_t k = 0; k < s.runs; k++)
+        s.long_halts += tally->samples[k].halt_s > long_s;
     double *values = array_new(s.runs, sizeof *values);
     for (int i = 0; i < SPREAD_COUNT; i++) {
         uint64_t count = 0;
@@ -214,6 +235,8 @@ struct summary tally_summarise(struct tally *tally)
             if (tally->samples[k].values[i] >= 0)
                 values[count++] = tally->samples[k].values[i];
         s.spreads[i] = measure_spread(values, count);
+        if (i == SPREAD_NEEDED)
+            s.needed = count ? values[count - 1 - (count - 1) / RARE_IN] : -1;
         if (i == (int)summary_get_main_figure(&s))
             describe_main_figure(tally, values, count, &s);
     }
@@ -249,6 +272,11 @@ double summary_advise_enrolment_s(const struct summary *s)
     if (most < 0 || most >= REPORT_NEVER || 20 * s->halts > s->runs)
         return -1;
     return ((double)(int64_t)(most / step) + 1) * step;
+}
+
+bool summary_is_long_halt_rare(const struct summary *summary)
+{
+    return RARE_IN * summary->long_halts < summary->runs;
 }
 
 void summary_clear(struct summary *summary)

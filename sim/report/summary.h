@@ -13,11 +13,13 @@
 #include "sim/report/report.h"
 
 #define PERCENTILES 100
+#define RARE_IN 20 /* what happens in fewer than one of so many runs is rare */
 
 struct report_spread { /* all -1 if no run has this figure */
     double min, median, most /* in 95 of 100 runs no more */, max;
     double median_low, median_high; /* the 95 % interval of the median */
     uint64_t count;                 /* of the runs that have it, REPORT_NEVER included */
+    double most_low, most_high;     /* the same interval of `most` */
 };
 
 enum report_figure { /* times are seconds */
@@ -28,6 +30,8 @@ enum report_figure { /* times are seconds */
                      SPREAD_STANDSTILL,
                      SPREAD_WAIT,
                      SPREAD_JAILED,
+                     SPREAD_UNATTENDED, /* thousandths of the voting power, as is the next */
+                     SPREAD_NEEDED,
                      SPREAD_COUNT,
 };
 
@@ -58,6 +62,10 @@ struct summary { /* summary_clear() frees what it owns */
     uint64_t finished, cut_short;
     /* runs in which the chain halted; of an upgrade, those that did not end on the new version */
     uint64_t halts;
+    double long_s;
+    uint64_t long_halts; /* runs without a block for more than `long_s` */
+    /* Thousandths of the power that have to upgrade unattended for those to be rare; UNATTENDED_NEVER; or -1 if no run tells. */
+    double needed;
     uint64_t jails;          /* runs in which a validator would be jailed */
     uint64_t jail_lists_cut; /* runs that jail more validators by name than a row lists */
     struct report_spread spreads[SPREAD_COUNT];
@@ -91,10 +99,12 @@ struct tally { /* starts as zeros */
 void tally_add(struct tally *tally, const struct result *row);
 
 /* Returns the summary of the rows, and leaves the tally empty. */
-struct summary tally_summarise(struct tally *tally);
+struct summary tally_summarise(struct tally *tally, double long_s);
 
 /* Returns whether each probability is known to five points up or down. */
 bool tally_is_precise(const struct tally *tally);
+
+bool summary_is_long_halt_rare(const struct summary *summary);
 
 void summary_clear(struct summary *summary);
 

@@ -8,6 +8,7 @@
 #include "sim/run/describe.h"
 #include "sim/run/network.h"
 #include "sim/world/world.h"
+#include "sim/upgrade/upgrade.h"
 
 #define REMARK_MAX 600
 #define ABOUT_MAX 400
@@ -97,7 +98,7 @@ static void complete_slashing(struct draft *draft)
     char blocks[WORDS_MAX], time[WORDS_MAX];
     uint64_t allowed = c->slashing.window - c->slashing.must;
     if (!c->slashing.window)
-        set_remark(draft, "pass it to see who would be jailed");
+        set_remark(draft, "so it is open who would be jailed");
     else if (c->slashing.must == 0)
         set_remark(draft, "nobody is jailed");
     else
@@ -132,6 +133,19 @@ static void complete_late(struct draft *draft)
                    words_fixed(share, 100 * late / total, 1));
 }
 
+/* Time zones from a table count as measured only if most are known. */
+static void complete_zones(struct draft *draft)
+{
+    uint32_t known = draft->reading->known.zones, all = draft->genesis->record_count;
+    set_value(draft, "from the table");
+    if (known < all)
+        (void)snprintf(draft->remark, REMARK_MAX,
+                       "%" PRIu32 " of %" PRIu32 " are known, the others drawn by chance", known,
+                       all);
+    if (2 * known <= all)
+        draft->origin = ORIGIN_DEFAULT;
+}
+
 /* Completes the assumptions about operators and their hosts. */
 static void complete_people(struct draft *draft)
 {
@@ -151,7 +165,7 @@ static void complete_people(struct draft *draft)
         (void)snprintf(draft->remark, REMARK_MAX, "the median of a spread: lognormal, sigma %.1f",
                        COSMOS_RESTART_SIGMA);
     else if (is_key(draft, "zones") && !draft->given && c->has_own_zones)
-        set_value(draft, "from the table");
+        complete_zones(draft);
     else if (is_key(draft, "utc-hour") && c->utc_minute < 0)
         set_remark(draft, "drawn by chance");
     else if (is_key(draft, "strategy") && c->compare)
@@ -202,10 +216,12 @@ static void copy_explanation(const struct config_key *key, char about[ABOUT_MAX]
 static void assume_cosmos_model(const struct sim_config *c, struct basis *basis)
 {
     char time[INPUT_DURATION_MAX];
-    input_duration_text(COSMOS_ROUND_MS, time);
-    if (!c->upgrade.kind)
-        basis_assume(basis, (struct assumption){"failed-round", time, ORIGIN_DEFAULT, NULL,
-                                                "what a proposer that is down costs"});
+    input_duration_text(c->upgrade.kind ? NETWORK_ROUND_MS : COSMOS_ROUND_MS, time);
+    basis_assume(basis, (struct assumption){"failed-round", time, ORIGIN_DEFAULT,
+                                            c->upgrade.kind && c->slashing.must
+                                                ? "so blocks are slower, and jail comes later"
+                                                : NULL,
+                                            "what a proposer that is down costs"});
     basis_assume(basis, (struct assumption){"validator-set", "constant", ORIGIN_DEFAULT, NULL,
                                             "nobody joins or leaves it, even if jailed"});
 }

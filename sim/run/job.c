@@ -89,6 +89,12 @@ FILE *sim_job_get_people_stream(const struct job *job)
     return stdout;
 }
 
+/* Returns whether a sentence about the network is a list that would push the answer off the screen. */
+static bool is_long_list(const char *sentence)
+{
+    return strlen(sentence) > 2 * (size_t)WORDS_COLUMNS && strstr(sentence, " left out, ");
+}
+
 void sim_job_print_opening(const struct job *job)
 {
     FILE *out = sim_job_get_people_stream(job);
@@ -98,8 +104,13 @@ void sim_job_print_opening(const struct job *job)
     if (job->config.quiet || job->basis.network.count == 0)
         return;
     fprintf(out, "%s\n", job->basis.network.cells[0]);
-    for (uint32_t i = 1; i < job->basis.network.count; i++)
-        words_wrap(out, job->basis.network.cells[i], 0, 2);
+    for (uint32_t i = 1; i < job->basis.network.count; i++) {
+        const char *sentence = job->basis.network.cells[i];
+        if (is_long_list(sentence))
+            fprintf(out, "%.*s; they are listed below.\n", (int)strcspn(sentence, ":"), sentence);
+        else
+            words_wrap(out, sentence, 0, 2);
+    }
     fputc('\n', out);
 }
 
@@ -135,13 +146,33 @@ void sim_job_print_result(const struct job *job)
         answer_print(out, &job->answer);
     else
         print_rows(out, job);
+    for (uint32_t i = 1; i < job->basis.network.count; i++) {
+        if (!is_long_list(job->basis.network.cells[i]))
+            continue;
+        fputc('\n', out);
+        words_wrap(out, job->basis.network.cells[i], 0, 2);
+    }
     basis_print(out, &job->basis);
     if (job->config.html[0] && strcmp(job->config.html, "-") != 0)
         fprintf(out, "The page with the pictures: %s\n", job->config.html);
 }
 
+/* A table does not say of which chain it is, so its file's name has to do. */
+static const char *name_chain(const struct job *job, char name[CONFIG_TEXT_MAX])
+{
+    const char *path = job->config.genesis, *slash = strrchr(path, '/');
+    const char *file = slash ? slash + 1 : path, *ending = strrchr(file, '.');
+    if (*job->config.name)
+        return job->config.name;
+    if (strcmp(job->genesis.chain_id, "network") != 0 || !ending || ending == file)
+        return job->genesis.chain_id;
+    (void)snprintf(name, CONFIG_TEXT_MAX, "%.*s", (int)(ending - file), file);
+    return name;
+}
+
 void sim_job_write_page(struct job *job)
 {
+    char name[CONFIG_TEXT_MAX];
     const struct sim_config *c = &job->config;
     struct charter rules;
     char charter[CHARTER_TEXT_MAX] = "", ignored[CONFIG_ERROR_MAX];
@@ -152,7 +183,8 @@ void sim_job_write_page(struct job *job)
         world_charter(c, &job->genesis, &rules, ignored))
         (void)charter_text(&rules, charter);
     const struct report report = {
-        .chain_id = job->genesis.chain_id,
+        .chain_id = name_chain(job, name),
+        .long_s = (double)c->long_ms / 1000,
         .source = network_is_real(c) ? "The given network" : "An invented network",
         .charter = charter,
         .records = job->genesis.records,

@@ -22,6 +22,11 @@ static bool refuse_file(struct merge *m, const struct merge_file *file, const ch
                       file->name, what, m->files[0].name);
 }
 
+static double get_long_s(const struct merge *m, uint32_t file)
+{
+    return m->files[file].long_s > 0 ? m->files[file].long_s : (double)m->config->long_ms / 1000;
+}
+
 static bool check_files(struct merge *m)
 {
     const struct summary_shard *first = &m->files[0].shard;
@@ -31,6 +36,8 @@ static bool check_files(struct merge *m)
             return refuse_file(m, &m->files[i], "its seeds are divided into other shards");
         if (s->seed_first != first->seed_first || s->seed_last != first->seed_last)
             return refuse_file(m, &m->files[i], "it is of other --seeds");
+        if (words_ms(get_long_s(m, i)) != words_ms(get_long_s(m, 0)))
+            return refuse_file(m, &m->files[i], "it has a different --long");
         if (strcmp(s->world, first->world) != 0)
             return refuse_file(m, &m->files[i], "it belongs to a different configuration");
     }
@@ -154,7 +161,7 @@ static bool put_together(struct merge *m, struct job *job)
         if (i == 0)
             take_basis(m, list[0].seed, list[count - 1].seed, &job->basis);
         struct summary *summary = &job->summaries[job->summary_count++];
-        *summary = tally_summarise(&m->rows.tallies[m->rows.strategies[i]]);
+        *summary = tally_summarise(&m->rows.tallies[m->rows.strategies[i]], get_long_s(m, 0));
         summary->strategy = strategy_name(m->rows.strategies[i]);
         summary->basis = &job->basis;
         summary->enrolment = m->files[0].enrolment;
@@ -200,7 +207,7 @@ bool merge_run(struct job *job)
     for (uint32_t i = 0; i < config->merge_count; i++)
         merge_close(&m.files[i]);
     for (int i = 0; i < STRATEGY_COUNT; i++) { /* what a refusal has left */
-        struct summary unused = tally_summarise(&m.rows.tallies[i]);
+        struct summary unused = tally_summarise(&m.rows.tallies[i], 0);
         summary_clear(&unused);
     }
     free(m.files);

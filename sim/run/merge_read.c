@@ -174,6 +174,15 @@ static void take_lists(struct reader *r, struct result *result)
     }
 }
 
+/* Returns the key's number if it is from 0 to `most`, or else `otherwise`. */
+static double read_bounded(struct reader *r, const char *key, double most, double otherwise)
+{
+    yajl_val value = value_of(r, key, yajl_t_number);
+    return value && YAJL_GET_DOUBLE(value) >= 0 && YAJL_GET_DOUBLE(value) <= most
+               ? YAJL_GET_DOUBLE(value)
+               : otherwise;
+}
+
 /* As run_status() judges the run, and as the summary counts it. */
 static bool take_status(struct reader *r, struct merge_row *row)
 {
@@ -182,6 +191,10 @@ static bool take_status(struct reader *r, struct merge_row *row)
     take_fields(r, &result);
     take_lists(r, &result);
     result.seed = row->seed;
+    result.unattended = (struct report_unattended){
+        value_of(r, "unattended_power", yajl_t_number) != NULL,
+        (uint32_t)read_bounded(r, "unattended_power", UNATTENDED_NEVER, 0),
+        (uint32_t)read_bounded(r, "unattended_needed", UNATTENDED_NEVER, UNATTENDED_NEVER)};
     if (!take_whole(r, "violation_count", &whole) || !take_bool(r, "undone", &result.undone) ||
         !take_bool(r, "chain_stopped_for_good", &result.chain_stopped_for_good))
         return false;
@@ -279,6 +292,7 @@ static bool take_summary(struct reader *r)
                               name_end(r->file->name), r->counts[i],
                               strategy_name((enum strategy)i), runs);
     r->file->rows = runs;
+    r->file->long_s = read_bounded(r, "long_s", INT32_MAX, 0);
     r->file->enrolment = value_of(r, "max_enrolment_duration_s", yajl_t_any) != NULL;
     take_basis(r);
     return true;

@@ -22,6 +22,7 @@ struct merge_file {
     struct summary_shard shard;
     struct basis basis; /* empty in the files of earlier versions */
     bool enrolment;     /* its summary advises one */
+    double long_s;      /* 0: its summary has none */
 };
 
 struct merge_rows { /* of all files */

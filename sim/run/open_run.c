@@ -275,6 +275,7 @@ void open_run(struct run *run, struct trace *trace)
                                        c->genesis[0] || c->node[0] ? run->genesis->records : NULL,
                                    .plans = simulation.plans,
                                    .until = c->until_ms,
+                                   .shows_draws = trace != NULL,
                                    .missing = c->missing,
                                    .seed = run->seed,
                                    .jail = run->jail,

@@ -221,6 +221,21 @@ static void add_faults_for_down_nodes(struct sim_config *config, const struct ge
 
 /* --- what is known about each operator --- */
 
+/* Returns whether the fault is why its validator is jailed: nothing else can be, or it lasts long enough by itself. */
+static bool explains_jail(const struct sim_config *c, const struct sim_fault *fault)
+{
+    bool has_chance = c->lost || c->fail > 0 || c->fault_set || c->agents >= 0 ||
+                      config_part(c->no_agent, c->members) > 0 || c->strategy == STRATEGY_CHAT;
+    int64_t away_ms = fault->for_ms;
+    if (c->upgrade.kind && fault->at_ms < c->upgrade.halt_ms)
+        away_ms -= c->upgrade.halt_ms - fault->at_ms;
+    if (fault->kind == FAULT_HOLD)
+        return false;
+    return !has_chance || fault->for_ms == 0 ||
+           (away_ms > 0 &&
+            (uint64_t)(away_ms / c->block_time_ms) > c->slashing.window - c->slashing.must);
+}
+
 /* Marks the validators that a fault or a list of restart times singles out. A list singles out
  * nobody if chance also loses hosts or fails restarts. */
 static void mark_singled_out(struct sim_config *config, uint32_t count)
@@ -229,7 +244,7 @@ static void mark_singled_out(struct sim_config *config, uint32_t count)
         const char *who = config->faults[i].who;
         for (char *end; *who && !who[strspn(who, "0123456789,")]; who = end + (*end == ',')) {
             unsigned long v = strtoul(who, &end, 10);
-            if (v < count)
+            if (v < count && explains_jail(config, &config->faults[i]))
                 config->operators[v].singled_out = true;
         }
     }

@@ -260,7 +260,10 @@ void options_usage(FILE *out)
     _Static_assert(sizeof headings / sizeof *headings == SECTION_COUNT, "a section has no heading");
     const struct config_key *key;
     fputs("Usage: stagger sim [OPTION]...\n"
-          "Simulates how a whole network restarts or upgrades, validator by validator.\n",
+          "Simulates how a whole network restarts or upgrades, validator by validator.\n"
+          "\nExamples:\n"
+          "    stagger sim --validators 100 --html page.html\n"
+          "    stagger sim --genesis set.csv --upgrade switch --no-agent 30% --runs 400\n",
           out);
     for (int section = 0; section < SECTION_COUNT; section++) {
         fprintf(out, "\n%s:\n", headings[section]);

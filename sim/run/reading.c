@@ -7,6 +7,7 @@
 
 #include "sim/base/common.h"
 #include "sim/run/describe.h"
+#include "sim/cosmos/cosmos.h"
 
 /* Returns why the network is taken for its kind of chain, as the end of a sentence. */
 static const char *explain_guess(const struct sim_config *c, const struct genesis *g)
@@ -66,6 +67,25 @@ static void describe_column(const struct network_reading *reading, struct sheet 
         sheet_add(sentences, "The voting power is '%s'.", title);
 }
 
+/* Says for each column that has empty cells how many are known. */
+static void describe_gaps(const struct genesis *g, const struct network_reading *reading,
+                          struct sheet *sentences)
+{
+    const struct {
+        bool exists;
+        uint32_t known;
+        const char *what, *others;
+    } columns[] = {
+        {reading->has_zone_column, reading->known.zones, "time zone", "are drawn by chance"},
+        {reading->has_status_column, reading->known.states, "status", "count as active"},
+        {reading->known.names > 0, reading->known.names, "name", "get a number"}};
+    for (size_t i = 0; reading->is_table && i < sizeof columns / sizeof *columns; i++)
+        if (columns[i].exists && columns[i].known < g->record_count)
+            sheet_add(sentences,
+                      "The %s is known for %" PRIu32 " of %" PRIu32 " validators; the others %s.",
+                      columns[i].what, columns[i].known, g->record_count, columns[i].others);
+}
+
 /* Adds one sentence with all rows that were left out for the same reason as row `first`, and marks
  * them as listed. */
 static void describe_rows_like(const struct network_reading *reading, uint32_t first, bool *listed,
@@ -105,9 +125,9 @@ static void add_doubts(const struct sim_config *c, const struct genesis *g,
         sheet_add(notes, "%s", reading->doubts[i]);
     if (reading->repeats)
         sheet_add(notes,
-                  "rows with the name and the power of an earlier one: %" PRIu32
-                  "; each counts as a validator",
-                  reading->repeats);
+                  "rows with the same name as an earlier one: %" PRIu32
+                  ", such as '%s'; each counts as a validator, so remove any that is listed twice",
+                  reading->repeats, reading->repeated);
     if (reading->unknown_zones)
         sheet_add(notes,
                   "time zones that are not understood, and are drawn by chance: %" PRIu32
@@ -151,6 +171,10 @@ void describe_network(const struct sim_config *c, const struct genesis *g,
     bool *listed = array_new(reading->left_out_count, sizeof *listed);
     describe_validators(c, g, &basis->network);
     describe_column(reading, &basis->network);
+    describe_gaps(g, reading, &basis->network);
+    if (c->chain == CHAIN_OPEN && c->strategy == STRATEGY_DRAW &&
+        (!c->upgrade.kind || c->upgrade.then_reboot))
+        cosmos_describe_too_heavy(g->records, g->record_count, &basis->network);
     for (uint32_t i = 0; i < reading->left_out_count; i++)
         if (!listed[i])
             describe_rows_like(reading, i, listed, &basis->network);

@@ -32,6 +32,7 @@ static void run_upgrade(struct run *run, struct trace *trace)
     network->progress = run->progress;
     network->jail = run->jail;
     network_run(network);
+    network_measure_unattended(network);
     if (run->config->upgrade.then_reboot && run->config->strategy == STRATEGY_DRAW)
         reboots_run(run, network, trace);
     network_destroy(&network);

@@ -190,7 +190,7 @@ static bool run_strategy(struct sweep *sweep, enum strategy strategy, struct sum
                  b.seeds.count);
     missed_begin(sweep, &b);
     ok = mpi_group_agree(sweep->group, ok, sweep->error) && run_batches(sweep, &b, &tally);
-    *summary = tally_summarise(&tally);
+    *summary = tally_summarise(&tally, (double)sweep->config->long_ms / 1000);
     summary->strategy = strategy_name(strategy);
     summary->basis = sweep->basis;
     missed_end(sweep, &b, summary);

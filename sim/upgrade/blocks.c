@@ -12,7 +12,6 @@
 #include "sim/upgrade/upgrade.h"
 
 #define SIGN_MS 500        /* to commit a block that all are waiting for */
-#define ROUND_MS 3000      /* the timeout for a missing proposal */
 #define ROUND_MORE_MS 500  /* added to the timeout for each earlier round */
 #define SLOW_ROUNDS_MAX 12 /* absent proposers hardly ever cost more; beyond, it is a halt */
 #define PREVOTE 2
@@ -140,7 +139,8 @@ static bool has_quorum_of_any_votes(const struct network *net, const struct netw
 static void schedule_round_end_at_quorum(struct network *net, struct network_chain *chain)
 {
     if (has_quorum_of_any_votes(net, chain))
-        schedule_round_end(net, chain, network_has_quorum(net, chain->power) ? SIGN_MS : ROUND_MS);
+        schedule_round_end(net, chain,
+                           network_has_quorum(net, chain->power) ? SIGN_MS : NETWORK_ROUND_MS);
 }
 
 /* Lets every member that can sign the chain's next block do so, recounts the round's votes, and
@@ -206,7 +206,8 @@ int64_t network_measure_stall_ms(const struct network *net, const struct network
                                  int64_t since_ms)
 {
     int64_t ms = net->now_ms - since_ms - 3 * net->config->block_time_ms, rounds = chain->round;
-    int64_t rounds_ms = rounds * (ROUND_MS + SIGN_MS) + ROUND_MORE_MS * rounds * (rounds + 1) / 2;
+    int64_t rounds_ms =
+        rounds * (NETWORK_ROUND_MS + SIGN_MS) + ROUND_MORE_MS * rounds * (rounds + 1) / 2;
     bool only_slow = chain->first_ms && rounds <= SLOW_ROUNDS_MAX && ms <= rounds_ms;
     return ms > 0 && !only_slow ? ms : 0;
 }
@@ -308,7 +309,7 @@ static void on_round_ended(struct network *net, const struct happening *happenin
         chain->locked = chain->power / 2;
     chain->round++;
     chain->power = chain->other_power = 0;
-    schedule_round_end(net, chain, ROUND_MS + ROUND_MORE_MS * chain->round);
+    schedule_round_end(net, chain, NETWORK_ROUND_MS + ROUND_MORE_MS * chain->round);
 }
 
 /* Returns whether the host has signed a later round of the chain's next height on a different

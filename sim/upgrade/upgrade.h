@@ -513,4 +513,10 @@ network_event network_on_progress_timer;
  * it has. */
 void network_finish_result(struct network *net);
 
+/* Adds to the finished result how much power has upgraded unattended, and how much had to. */
+void network_measure_unattended(const struct network *net);
+
+/* What a proposer that is down costs in an upgrade. */
+#define NETWORK_ROUND_MS 3000
+
 #endif

@@ -24,6 +24,8 @@ BY_HAND = "--no-agent 40% --people within:1h"
 KINDS = {
     "turns": "--validators {n}", "turns, by hand": f"--validators {{n}} {BY_HAND}", "turns, faults": "--validators {n} --faults mixed",
     "cosmos": "--genesis {n}.csv", "cosmos, by hand": f"--genesis {{n}}.csv {BY_HAND}",
+    "cosmos, time zones": f"--genesis {{n}}.csv {BY_HAND} --zones UTC+1,UTC-5,UTC+9,UTC+8 --utc-hour 0",
+    "switch, time zones": f"--genesis {{n}}.csv --upgrade switch {BY_HAND} --zones UTC+1,UTC-5,UTC+9,UTC+8 --utc-hour 0",
     "fork": "--validators {n} --upgrade fork", "fork, by hand": "--validators {n} --upgrade fork --no-agent 40%",
     "switch": "--genesis {n}.csv --upgrade switch", "switch, by hand": "--genesis {n}.csv --upgrade switch --no-agent 40% --slashing 10000,5%",
     "switch, by hand, faults": "--genesis {n}.csv --upgrade switch --no-agent 40% --faults mixed",

@@ -26,6 +26,8 @@ HERE = Path(__file__).resolve().parent
 NAMES = ["</script><script>document.title=1</script>", "<img src=x onerror=alert(1)>", "\u202egnol", "a long name " * 6, "", "\u4e16\u754c", "${1+1}"]
 KINDS = {"turns": "--genesis names.csv --compare --fail 0.1", "upgrade": "--scenario testnet-6", "afterwards": "--upgrade fork --then-reboot --validators 30",
          "cosmos": "--chain cosmos --genesis names.csv --reboot 2m", "seeds": "--chain cosmos --network hub --runs 5", "many": "--validators 16384",
+         "late": "--genesis names.csv --upgrade switch --late 0,1,2,4,5,6:1h",
+         "grid": "--genesis names.csv --upgrade switch --vary no-agent=10%,50% --runs 20",
          "halt": "--validators 20 --strategy all-at-once", "stuck": "--validators 7 --upgrade switch --lost 3 --strategy draw"}
 
 
@@ -75,10 +77,13 @@ class Drawn(unittest.TestCase):
         return shown
 
     def test_names_are_text(self) -> None:
-        shown = self.drawn("turns")
+        shown = self.drawn("late")
         for name in (*NAMES[:2], "gnol", "validator 4", *NAMES[5:]):
             self.assertIn(name, shown["text"])
-        self.assertIn("draw", shown["title"])
+        self.assertIn("switch", shown["title"])
+
+    def test_no_name_stands_next_to_what_chance_has_drawn(self) -> None:
+        self.assertNotIn(NAMES[5], self.drawn("turns")["text"])
 
     def test_what_it_says(self) -> None:
         wanted = {"turns": ["21 of 21", "all-at-once", "Side by side"], "upgrade": ["old version", "The attempt is given up", "the return is final", "people on chat", "did not come back", "Missing validators"],
@@ -92,7 +97,7 @@ class Drawn(unittest.TestCase):
     def test_under_the_pointer(self) -> None:
         picture, bar = self.drawn("cosmos")["tips"]
         self.assertRegex(picture, r"\d+\.\d % of the voting power signs; 66\.7 % needed for a block; .* after the start, block \d+")
-        self.assertRegex(bar, r"; \d\.\d\d % of the voting power; down by choice for ")
+        self.assertRegex(bar, "down by choice for ")
         self.assertIn("have halted for the upgrade", self.drawn("upgrade")["tips"][0])
 
 
@@ -107,6 +112,8 @@ class InBrowser(unittest.TestCase):
                 for width, dark in ((390, False), (768, True), (1280, False), (1280, True)):
                     browser.shape(width, dark=dark)
                     self.assertLessEqual(browser.evaluate("document.documentElement.scrollWidth"), width, kind)
+                    if width == 390:
+                        self.assertFalse(browser.evaluate("[...document.querySelectorAll('.sheet')].some(one => one.scrollWidth > one.clientWidth)"), kind)
                     if folder:
                         browser.picture(Path(folder) / f"{kind}-{width}{'-dark' if dark else ''}.png", width, dark=dark)
             self.assertEqual(browser.complaints, [])

@@ -79,7 +79,7 @@ class Questions(unittest.TestCase):
         self.assertEqual(simulate(f"{UPGRADE} --slashing 1000,50% --late top5:9h")[0][0]["jailed"], 0)  # a halt has no blocks to miss
         rows, said = simulate(f"{UPGRADE} --slashing 1000,50% --lost 2")
         self.assertEqual((rows[0]["jailed"], rows[0]["jailed_named"]), (2, []))
-        self.assertIn("2 drawn by chance", said)
+        self.assertRegex(said, "2 (validators, )?drawn by chance")
         self.assertEqual(simulate("--genesis net.csv --slashing 100,50% --reboot list:1m,10m,1m")[0][0]["jailed"], 4)
 
     def test_the_window_comes_from_the_chain(self) -> None:
@@ -209,7 +209,50 @@ class Ends(unittest.TestCase):
         self.assertLess(simulate(f"{UPGRADE} --block-time 1s --late top3:10m")[0][0]["standstill_s"], 240)
 
 
+class Names(unittest.TestCase):
+    def test_who_never_gets_a_turn_is_named(self) -> None:
+        table = "name,power\nLargest,2490\nSecond,1150\n" + "".join(f"v{i},160\n" for i in range(40))
+        rows, said = simulate("--genesis - --runs 1", given=table)
+        self.assertEqual(rows[0]["agents"] - rows[0]["done"], 2)
+        self.assertRegex(said, r"never get a turn[^.]*: Largest, Second\.")
+
+    def test_who_is_a_little_late_is_not_named_when_chance_loses_it(self) -> None:
+        summary = simulate(f"{UPGRADE} --slashing 1000,5% --late Alpha:1m --lost 3 --runs 30")[0][-1]
+        self.assertEqual((summary["jails"], summary["jailed_named"]), (30, []))
+
+    def test_a_page_has_no_folder_of_its_author(self) -> None:
+        folder = Path("anna's \"plans\" 2").absolute()
+        folder.mkdir()
+        (folder / "hub.csv").write_text(Path("net.csv").read_text())
+        for more in "--runs 2", "--runs 2 --vary lost=0,1", "":
+            simulate(f"--genesis {shlex.quote(str(folder / 'hub.csv'))} --upgrade switch --html page.html {more}")
+            data = Path("page.html").read_text(encoding="utf-8").split('id="data">')[1].split("</script>")[0]
+            self.assertNotRegex(data, "anna|stagger-planning|pass --")
+            self.assertEqual((json.loads(data)["chain_id"], shlex.split(json.loads(data)["basis"]["command"])[3]), ("hub", "hub.csv"))
+
+
 class Tables(unittest.TestCase):
+    def test_validators_that_are_listed_twice(self) -> None:
+        days = "date,name,power\n" + "".join(f"2026-01-0{day},v{i},{500 + i + day}\n" for day in (1, 2) for i in range(6))
+        self.assertIn("'v0' is listed twice", simulate("--genesis - --upgrade switch", 1, days)[1])
+        self.assertIn("same name as an earlier one: 1", simulate("--genesis - --upgrade switch", 0, "name,power\nAnna,5\nb,4\nanna,3\n")[1])
+
+    def test_time_zones_as_people_write_them(self) -> None:
+        def play(title: str, *zones: str) -> tuple[float, str]:
+            table = f"name,power,{title}\n" + "".join(f'v{i},{500 - i},"{zones[i % len(zones)]}"\n' for i in range(8))
+            rows, said = simulate("--genesis - --upgrade switch --no-agent 100% --utc-hour 1", given=table)
+            return rows[0]["standstill_s"], said
+
+        for zone in "(UTC+01:00) Amsterdam, Berlin", "UTC+1 (CET)", "CET (gmt +1)", "CET/CEST", "+01:00 Paris":
+            self.assertEqual(play("Operator timezone (UTC)", zone)[0], play("tz", "UTC+1")[0], zone)
+        self.assertIn("time zone is known for 2 of 8", play("tz", "UTC+1", "", "UTC+25", "UTC+1 or UTC-5")[1])
+
+    def test_many_rows_that_are_left_out_follow_the_answer(self) -> None:
+        table = "name,power,status\n" + "".join(f"v{i},{500 - i},{'jailed' if i > 9 else 'active'}\n" for i in range(90))
+        self.assertRegex(simulate("--genesis - --upgrade switch --runs 2", given=table)[1], "80 rows are left out, jailed; .* of 2 runs .*v10 .*v89 ")
+
+    def test_a_table_without_rows_is_not_called_a_genesis(self) -> None:
+        self.assertIn("no validator with a voting power", simulate("--genesis -", 1, "Validator,Voting power\n")[1])
     def test_a_table_is_read_aloud(self) -> None:
         table = "March\nName,Stakers,Staked ATOM,Status\nA,1,500,\nB,2,300,Jailed\nC,3,,\nD,4,300,\nE,5,200,\nTotal,15,1300,\n"
         said = simulate("--genesis - --upgrade switch", given=table)[1]

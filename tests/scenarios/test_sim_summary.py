@@ -23,6 +23,7 @@ from typing import Any
 STAGGER = os.environ.get("STAGGER", "")
 FIRST, LAST = map(int, os.environ.get("SUMMARY_SEEDS", "1..12").split(".."))
 NEVER = math.inf
+LONG_S = 150
 Row = dict[str, Any]
 
 
@@ -39,7 +40,7 @@ def draw_command(seed: int) -> list[str]:
     words = kinds[seed % len(kinds)]
     if seed % 4 == 0 and "--compare" not in words:
         words += f" --vary block-time=3s,6s{chance.choice(['', ' --vary start=10s,1m' * ('upgrade' in words)])}"
-    return [*words.split(), "--seed", str(chance.randrange(2**40)), "--runs", str(chance.randint(2, 12))]
+    return [*words.split(), "--long", f"{LONG_S}s", "--seed", str(chance.randrange(2**40)), "--runs", str(chance.randint(2, 12))]
 
 
 # --- the figures, from the rows ---
@@ -75,22 +76,37 @@ def count_halts(rows: list[Row]) -> int:
     return sum(row["chain_stopped_for_good"] or fails(row) for row in rows)
 
 
+def has_long_halt(row: Row, long_s: float = LONG_S) -> bool:
+    seconds = row["standstill_s" if row["upgrade"] else "halted_s"]
+    return row["chain_stopped_for_good"] or seconds is None or seconds > long_s
+
+
+def compute_needed(rows: list[Row]) -> int | None:
+    """Returns the least unattended power that is too little in fewer than 1 in 20 runs."""
+    def count_long(power: int) -> int:
+        return sum(row["unattended_needed"] is None or row["unattended_needed"] > power for row in rows)
+    return next((power for power in range(1001) if 20 * count_long(power) < len(rows)), None)
+
+
 def compute_summary(rows: list[Row]) -> Row:
     runs, reasons = len(rows), collections.Counter(row["unfinished_why"] for row in rows if not row["finished"])
     found: Row = {"summary": True, "runs": runs, "violations": sum(row["violation_count"] for row in rows), "finished": runs - reasons.total(),
                   "cut_short": sum(row["cut_short"] for row in rows), "halts": count_halts(rows),
                   "unfinished_why": [{"runs": n, "why": why} for why, n in sorted(reasons.items(), key=lambda pair: (-pair[1], pair[0]))]}
-    chances = {"halt": found["halts"], "finish": found["finished"]}
+    found |= {"long_s": LONG_S, "long_halts": sum(map(has_long_halt, rows))}
+    if rows[0]["upgrade"]:
+        found["unattended_needed"] = compute_needed(rows)
+    chances = {"halt": found["halts"], "finish": found["finished"], "long_halt": found["long_halts"]}
     if rows[0]["jailed"] is not None:
         named = collections.Counter((one["validator"], one["moniker"]) for row in rows for one in row["jailed_named"])
         chances["jail"] = found["jails"] = sum(row["jailed"] > 0 for row in rows)
         found["jailed_named"] = [{"validator": v, "moniker": name, "runs": n} for (v, name), n in sorted(named.items())]
     for name, count in chances.items():
         found |= {f"{name}_probability": count / runs, f"{name}_interval": compute_interval(count, runs)}
-    for key in ("makespan_s", "halted_s", "standstill_s", "wait_s", "min_live", "wall_s", "jailed"):
+    for key in ("makespan_s", "halted_s", "standstill_s", "wait_s", "min_live", "wall_s", "jailed", "unattended_power"):
         if spread := [None if value == NEVER else value for value in compute_spread(rows, key)]:
             found[key] = dict(zip(("min", "median", "max"), spread, strict=False))
-            if key not in ("min_live", "wall_s"):
+            if key not in ("min_live", "wall_s", "unattended_power"):
                 found[key.replace("_s", "_p95_s") if key.endswith("_s") else "jailed_p95"] = spread[3]
     return found
 
@@ -136,8 +152,11 @@ def write_spreads(rows: list[Row]) -> list[list[str]]:
 def write_comparison(rows: list[Row], everything: list[Row]) -> list[str]:
     """Returns the figures of one strategy or one cell of a grid."""
     s, upgrade = compute_summary(rows), rows[0]["upgrade"]
-    low, high = (write_fixed(100 * end) for end in s["halt_interval"])
-    cells = [f"{write_fixed(100 * s['halt_probability'])} %", f"{low} to {high} %", str(len(rows))]
+    cells = []
+    for name in ["long_halt"] + ["halt"] * (count_halts(everything) > 0):
+        low, high = (write_fixed(100 * end) for end in s[f"{name}_interval"])
+        cells += [f"{write_fixed(100 * s[f'{name}_probability'])} %", f"{low} to {high} %"]
+    cells.append(str(len(rows)))
     cells += [str(len(rows) - s["finished"])] * any(not row["finished"] for row in everything)
     cells += [write_time(compute_spread(rows, key)[i], rows) for key in ("standstill_s" if upgrade else "halted_s", "makespan_s") for i in (1, 3)]
     cells += [write_amount(compute_spread(rows, "min_live")[1], rows[0]["by_power"])] * (not upgrade)
@@ -185,15 +204,20 @@ class Summary(unittest.TestCase):
         self.assertEqual(row["finished"], all_back and not row["cut_short"] and row["done"] > 0)
         if row["upgrade"]:
             self.assertEqual(row["standstill_s"] is None, row["chain_stopped_for_good"])
+            self.assertEqual(has_long_halt(row), row["unattended_needed"] is None or row["unattended_needed"] > row["unattended_power"])
 
     def check_answer_of_runs(self, answer: Row, rows: list[Row]) -> None:
         s, runs = compute_summary(rows), len(rows)
         key = "standstill_s" if rows[0]["upgrade"] else "makespan_s"
-        median = compute_spread(rows, key)[1]
+        _, median, _, bad = compute_spread(rows, key)
+        self.assertRegex(answer["headline"], rf"^The chain halts for over [^.]* in {re.escape(write_chance(s['long_halts'], runs))}\.")
+        self.assertEqual(re.findall(r"it is (\S+) or more", answer["headline"]), [write_time(bad, rows)] * (bad != NEVER))
+        self.assertEqual(answer["rare"], s["long_halt_probability"] < 0.05)
+        self.assertEqual(re.findall(r"if at least (\S+ %)", answer["findings"][0]), [write_amount(n, True) for n in [s.get("unattended_needed")] if n])
         self.assertIn(f" in {s['halts'] or runs} of {runs} runs.", answer["headline"])
         self.assertEqual(re.findall(r"(?:at most|within) (\S+)\.", answer["headline"]), [write_time(median, rows)] * (median != NEVER))
         self.assertLessEqual({int(n) for n in re.findall(r"in (\d+) runs?\.", answer["headline"])}, {runs - s["finished"], s.get("jails")})
-        self.assertEqual(answer["good"], s["halts"] == 0 and s["finished"] == runs and not s.get("jails"))
+        self.assertEqual(answer["good"], answer["rare"] and s["halts"] == 0 and s["finished"] == runs and not s.get("jails"))
         counts = [s["halts"], runs - s["finished"]] + ([s["jails"]] + [one["runs"] for one in s["jailed_named"]] if "jails" in s else [])
         self.assertEqual(re.findall(r"\d+ of \d+ runs \(.*?\)", " ".join(answer["findings"])), [write_chance(count, runs) for count in counts])
         self.assertEqual([int(n) for n in re.findall(r"Why, in (\d+)", " ".join(answer["findings"]))], [one["runs"] for one in s["unfinished_why"][:3]])
@@ -205,8 +229,12 @@ class Summary(unittest.TestCase):
         """Every share and every duration in it must be that of a cell, or of all rows."""
         key = "standstill_s" if groups[0][0]["upgrade"] else "makespan_s"
         everything = [row for rows in groups for row in rows]
-        self.assertLessEqual(set(re.findall(r"\d+ of \d+", headline)), {f"{count_halts(rows)} of {len(rows)}" for rows in [*groups, everything]})
-        self.assertLessEqual(set(re.findall(r"(?<![=\w])\d+[hms]\w*", headline)), {write_time(compute_spread(rows, key)[1], rows) for rows in groups})
+        first, rest = re.split(r"\. (?=[A-Z])", headline, maxsplit=1)
+        counts = [sum(map(has_long_halt, rows)) for rows in groups]
+        least, most = (write_chance(count, len(groups[0])) for count in (min(counts), max(counts)))
+        self.assertIn(re.findall(r"\d+ of \d+ runs \(.*?\)", first), ([most], [least, most]))
+        self.assertLessEqual(set(re.findall(r"\d+ of \d+", rest)), {f"{count_halts(rows)} of {len(rows)}" for rows in [*groups, everything]})
+        self.assertLessEqual(set(re.findall(r"(?<![=\w])\d+[hms]\w*", rest)), {write_time(compute_spread(rows, key)[i], rows) for rows in groups for i in (1, 3)})
 
     def check_seed(self, seed: int) -> None:
         lines, terminal = self.simulate(*draw_command(seed), "--html", "page.html")
@@ -230,16 +258,28 @@ class Summary(unittest.TestCase):
         self.check_shown(answer, terminal, data["basis"]["command"])
 
     def check_shown(self, answer: Row, terminal: str, command: str) -> None:
-        """The terminal and the drawn page must have every text of the answer."""
-        shown = [terminal]
+        """The terminal and the drawn page must have every text of the answer. The terminal adds advice on options, and the page has plainer words."""
+        texts = [answer["headline"], *answer["findings"], *answer["remarks"], *map(" ".join, answer["figures"][1:] + answer["compared"][1:])]
+        self.assertIn(command, terminal)
+        for text in texts:
+            self.assertIn(squeeze(text), re.sub(r"; [a-z ]* --[^;.]*", "", squeeze(terminal)))
         if shutil.which("node"):
             drawn = subprocess.run(["node", Path(__file__).with_name("page_dom.js"), "page.html"], capture_output=True, text=True, check=False)
             self.assertEqual(drawn.returncode, 0, drawn.stderr)
-            shown.append(json.loads(drawn.stdout)["text"])
-        texts = [answer["headline"], command, *answer["findings"], *answer["remarks"], *map(" ".join, answer["figures"][1:] + answer["compared"][1:])]
-        for text in texts:
-            for whole in shown:
-                self.assertIn(squeeze(text), squeeze(whole))
+            page = json.loads(drawn.stdout)["text"]
+            self.assertIn(command, page)
+            self.assertNotRegex(page.replace(command, ""), "--[a-z]|makespan|lognormal")
+            for text in texts:
+                plain = text.replace("makespan", "total time").replace("block-time", "block time").replace("=", " ")
+                self.assertIn("".join(plain.split()), "".join(page.split()))
+
+    def test_the_advised_share_makes_a_long_halt_rare(self) -> None:
+        """Among equal validators, a further simulation can give an agent to just that share."""
+        Path("equal.csv").write_text("name,power\n" + "".join(f"v{i},500\n" for i in range(100)))
+        words = ["--genesis", "equal.csv", "--upgrade", "switch", "--people", "within:90m", "--lost", "4", "--runs", "200", "--agents"]
+        needed = math.ceil(self.simulate(*words, "45")[0][-1]["unattended_needed"] / 10)
+        self.assertLess(self.simulate(*words, str(needed + 1))[0][-1]["long_halt_probability"], 0.05)
+        self.assertGreater(self.simulate(*words, str(needed - 3))[0][-1]["long_halt_probability"], 0.05)
 
     def test_every_figure_follows_from_the_rows(self) -> None:
         for seed in range(FIRST, LAST + 1):

@@ -114,7 +114,7 @@ static void absurd_numbers_are_refused(void **state)
     (void)state;
     for (uint32_t i = 0; (key = config_key(i)) != NULL; i++) {
         bool text = strcmp(key->argument ? key->argument : "", "FILE") == 0 ||
-                    strcmp(key->name, "power-column") == 0;
+                    strcmp(key->name, "power-column") == 0 || strcmp(key->name, "name") == 0;
         for (size_t j = 0; !text && j < sizeof absurd / sizeof absurd[0]; j++)
             if (strcmp(key->name, "scenario") != 0 && strcmp(key->name, "replay") != 0)
                 assert_refused(key->name, absurd[j]);

@@ -46,7 +46,7 @@ static struct summary summarise(const struct result *rows, uint32_t count)
     struct tally tally = {.room = 0};
     for (uint32_t i = 0; i < count; i++)
         tally_add(&tally, &rows[i]);
-    return tally_summarise(&tally);
+    return tally_summarise(&tally, 1800);
 }
 
 static void print_summary(FILE *out, const struct summary *summary)
@@ -142,7 +142,7 @@ static void test_json_row(void **state)
         "\"rebooted\":null,\"reboots_s\":null,\"missing\":null,\"chain\":null,\"by_power\":false,\"wait_s\":null,"
         "\"vary_1\":null,\"vary_2\":null,\"cut_short\":false,\"jailed\":null,\"jailed_power\":null,"
         "\"jailed_by_chance\":null,\"jailed_named\":null,\"finished\":true,\"unfinished_why\":null,"
-        "\"real_halts\":null,\"command\":null,\"network\":null,\"assumptions\":null}\n");
+        "\"real_halts\":null,\"command\":null,\"network\":null,\"assumptions\":null,\"unattended_power\":null,\"unattended_needed\":null}\n");
     free(text.bytes);
 }
 
