@@ -184,6 +184,8 @@ add_library(stagger_node STATIC
     command/no_agent.c
     command/notify.c
     command/operator.c
+    command/examples.c
+    command/patch.c
     command/options.c
     command/plan_view.c
     command/replay.c

@@ -77,7 +77,8 @@ static const struct row {
     {"devnet", "run a whole network on this machine", .run_as_caller = devnet_main},
     {"demo", "watch a network install a new version, one node after another",
      .run_as_caller = demo_main},
-    {"--help", "show this list", .run_as_caller = command_help},
+    {"--help", "show the commands of every day; --all shows this list",
+     .run_as_caller = command_help},
     {"--version", "the version and its commit; --json adds the libraries",
      .run_as_caller = command_version},
 };
@@ -90,10 +91,35 @@ static int written(void)
     return fflush(stdout) == 0 && !ferror(stdout) ? 0 : 1;
 }
 
+/* It fits a terminal of 80 by 24. */
+static const char overview[] =
+    "usage: stagger COMMAND [OPTIONS]\n"
+    "\n"
+    "Every day:\n"
+    "  setup    install on this host    sudo stagger setup\n"
+    "  status   check node and agent    stagger status\n"
+    "  reboot   patch, in its turn      stagger reboot --to v2 --file ./noded\n"
+    "  cancel   undo a patch on trial   stagger cancel --restore\n"
+    "  upgrade  prepare for a halt      stagger upgrade prepare --file ./noded\n"
+    "  pause    begin a maintenance     stagger pause --reason 'a new disk' --wait\n"
+    "  unpause  end it                  stagger unpause --wait\n"
+    "\n"
+    "To look:     explain, watch, chain, turns, replay\n"
+    "Turns:       hold, unhold, unfreeze, wait, ok-to-stop, host\n"
+    "The agent:   run, notify, gossip-key, forget\n"
+    "Data, keys:  backup, signing-state, keys\n"
+    "KIRA, DCL:   tx, genesis\n"
+    "To try:      demo, devnet, sim\n"
+    "\n"
+    "`stagger COMMAND --help` shows examples and options.\n"
+    "`stagger --help --all` describes every command; see also `stagger --version`.";
+
 static int command_help(int argc, char **argv)
 {
-    (void)argc;
-    (void)argv;
+    if (argc < 2 || strcmp(argv[1], "--all") != 0) {
+        puts(overview);
+        return written();
+    }
     puts("usage: stagger COMMAND [OPTIONS]\n");
     for (size_t i = 0; i < ROW_COUNT; i++)
         printf("  %-16s %s\n", rows[i].name, rows[i].about);
@@ -158,7 +184,8 @@ int main(int argc, char **argv)
         fputs("stagger: no command given; `stagger --help` lists them\n", stderr);
         return 1;
     }
-    if (argc > 2 && strcmp(argv[1], "help") == 0) { /* "help tx pause" is "tx pause --help" */
+    if (argc > 2 && strcmp(argv[1], "help") == 0 &&
+        strcmp(argv[2], "--all") != 0) { /* "help tx pause" is "tx pause --help" */
         memmove(argv + 1, argv + 2, (size_t)(argc - 2) * sizeof *argv);
         argv[argc - 1] = "--help";
     }

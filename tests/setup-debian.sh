@@ -4,6 +4,7 @@
 #     sh tests/setup-debian.sh            compiler, CMake, libraries, what the tests run on
 #     sh tests/setup-debian.sh --build    only what the program is built with
 #     sh tests/setup-debian.sh --package  also what the packages are made with, for both architectures
+#     sh tests/setup-debian.sh --apart    only what makes a Debian 12 of its own for that
 #     sh tests/setup-debian.sh --lints    also what the lints run, and what this machine's packages are made with
 #     sh tests/setup-debian.sh --all      also what the lints, every preset and sweeps over MPI use
 #     sh tests/setup-debian.sh --real     also what every preset uses, and what the tests with real programs run in: containers, networks
@@ -26,11 +27,12 @@ case "${1-}" in
 "") ;;
 --build) packages=$building ;;
 --package) packages="$packages $making $foreign" ;;
+--apart) packages="bubblewrap mmdebstrap" ;;
 --lints) packages="$packages $lints" ;;
 --all) packages="$packages $extras" ;;
 --real) packages="$packages $real" ;;
 *)
-    echo "usage: sh tests/setup-debian.sh [--build|--package|--lints|--all|--real]" >&2
+    echo "usage: sh tests/setup-debian.sh [--build|--package|--apart|--lints|--all|--real]" >&2
     exit 1
     ;;
 esac

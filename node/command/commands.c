@@ -12,6 +12,7 @@
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
 #include "node/base/rights.h"
+#include "node/command/examples.h"
 
 #define LINE_BYTES 4096
 
@@ -62,6 +63,7 @@ static int print_family_help(const struct command *family)
 {
     const struct command *one;
     puts(family->family->begin);
+    examples_print(family->name);
     for (int i = 0; (one = get_subcommand_at(family, i)); i++) {
         const char *summary = family->family->list[i].summary,
                    *text = summary ? summary : one->about;
@@ -120,9 +122,12 @@ int command_do(const struct command *command, int argc, char **argv)
     assert(call.wishes && input->rights != COMMAND_RIGHTS_UNSET);
     int status = COMMAND_DONE; /* after the help */
     rights_set_optional(true); /* only the command line tells whether it is a question */
-    if (command_read(&call) && command_settle_rights(&call))
+    bool is_read = command_read(&call);
+    if (is_read && input->run_before)
+        status = input->run_before(&call);
+    if (is_read && status == COMMAND_DONE && command_settle_rights(&call))
         status = command->run(&call);
-    else if (*call.fault.text)
+    else if (status == COMMAND_DONE && *call.fault.text)
         status = COMMAND_USAGE;
     status = report_command_result(&call, status);
     settings_destroy(&call.settings);

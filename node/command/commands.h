@@ -76,6 +76,8 @@ struct command_input {
     bool writes_config; /* --config names a file that it writes, and that is not read */
     enum command_rights rights;
     struct command_needs (*list_needs)(const struct command_call *call); /* or NULL */
+    /* Runs a different command first, which settles its own rights, and returns its exit status; or NULL. */
+    int (*run_before)(struct command_call *call);
 };
 
 #define UP_TO ((enum setting)(SETTING_COUNT + 1)) /* all from the one before to the one after */
@@ -87,7 +89,7 @@ struct command_call {
     void *wishes;   /* zeros, and what the options say */
     uint64_t given; /* a bit for each of the input's options */
     struct settings *settings;
-    const char *config; /* of a command that writes it; NULL: nobody names one */
+    const char *config; /* NULL: nobody names one */
     char *words[COMMAND_WORDS_MAX];
     int word_count;
     struct fault fault; /* becomes a line when the command fails; "": it has said why */

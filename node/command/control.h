@@ -34,6 +34,10 @@ enum command_status control_talk(const struct control_talk *talk, json_t *reques
 enum control_heard control_status(const struct settings *settings, const char *command,
                                   json_t **status, struct fault *fault);
 
+/* Runs `stagger upgrade prepare` for this file, with the call's configuration. Returns its exit status. */
+int patch_prepare_file(const struct command_call *call, const char *name, const char *file,
+                       bool is_json);
+
 /* `stagger turns --agent` */
 int control_turns(struct command_call *call, bool json);
 

@@ -10,6 +10,7 @@
 #include "node/runtime/runtime.h"
 #include "proto/base/value.h"
 #include "proto/base/shown.h"
+#include "node/home/places.h"
 
 #define EXPECTED_MAX_MS (INT64_C(30) * 86400 * 1000)
 #define TIMEOUT_MAX_MS (INT64_C(365) * 86400 * 1000)
@@ -18,7 +19,7 @@
 #define REASON_MAX 199 /* bytes; the agent keeps as much */
 
 struct wishes {
-    const char *reason, *to, *what;
+    const char *reason, *to, *file, *what;
     int64_t expected_ms, timeout_ms; /* 0: not given */
     bool wait, force, until_boot, cancel, json;
     bool restore, end_maintenance, no_budget, now;
@@ -57,6 +58,9 @@ static const struct command_option options[] = {
      "what to install: the name of an upgrade (driver process), an image (docker), or a value "
      "for your own commands; by default the node is only restarted",
      offsetof(struct wishes, to), take_target, .only = REBOOT},
+    {"file", "FILE",
+     "the binary for --to, an archive with it, or its URL; it is put in place and tried first",
+     offsetof(struct wishes, file), take_filled, .only = REBOOT},
     {"expected", "TIME",
      "how long the node will be down; default agent.expected in the agent's settings",
      offsetof(struct wishes, expected_ms), .only = PAUSE | REBOOT,
@@ -202,6 +206,8 @@ static const char *missing(uint32_t command, const struct wishes *wishes)
     if (wishes->cancel && (wishes->to || wishes->wait || wishes->expected_ms ||
                            wishes->end_maintenance || wishes->no_budget || wishes->now))
         return "--cancel takes no other option: it cancels the restart that was requested before";
+    if (wishes->file && !wishes->to)
+        return "--file needs --to with a name for that version, such as --to v2";
     if (wishes->now && (wishes->to || wishes->end_maintenance))
         return "--now only restarts the present version: it takes neither --to nor --end-maintenance";
     if (wishes->timeout_ms && !wishes->wait && command != WAIT)
@@ -254,7 +260,25 @@ static int say(struct command_call *call)
     return (int)status;
 }
 
+/* Puts the binary of --file in place, unless the command line is wrong anyway. */
+static int prepare_file(struct command_call *call)
+{
+    const struct wishes *wishes = call->wishes;
+    if (!wishes->file || missing(REBOOT, wishes))
+        return COMMAND_DONE;
+    if (runtime_driver(call->settings)->takes_image)
+        return command_fail(
+            call, COMMAND_USAGE,
+            "--file: a container is patched by its image: `stagger reboot --to IMAGE`");
+    if (!place_home(call->settings))
+        return command_fail(
+            call, COMMAND_USAGE,
+            "--file: process.home is not set, so the binary has no place; pass the agent's --config, or put it where your commands find it");
+    return patch_prepare_file(call, wishes->to, wishes->file, wishes->json);
+}
+
 static const struct command_input input = {.options = options,
+                                           .run_before = prepare_file,
                                            .settings = control_settings,
                                            .wishes = sizeof(struct wishes),
                                            .rights = COMMAND_LOWERED};

@@ -7,6 +7,7 @@
 #include "node/base/secret.h"
 #include "node/command/commands.h"
 #include "proto/base/option.h"
+#include "node/command/examples.h"
 
 #define OPTIONS_OWN_MAX 48 /* more than any command has */
 #define VALUES_MAX 256
@@ -209,10 +210,10 @@ static bool sources_read(struct reading *reading)
         return true;
     if (reading->config_file && !*reading->config_file)
         return fault_set(&call->fault, "--config: it is empty; expected the path of a file");
-    if (input->writes_config)
-        call->config = config;
-    else if (config && (!settings_read_file(call->settings, config, &call->fault) ||
-                        !settings_place_agent(call->settings, config, &call->fault)))
+    call->config = config;
+    if (config && !input->writes_config &&
+        (!settings_read_file(call->settings, config, &call->fault) ||
+         !settings_place_agent(call->settings, config, &call->fault)))
         return false;
     if (!settings_read_environment(call->settings, environ, &call->fault))
         return false;
@@ -299,14 +300,31 @@ static void setting_write(const struct setting_row *row)
     option_help(stdout, row->flag, as_flag.argument, help);
 }
 
+/* Lists the command's own options that its examples use, or the others. Returns how many. */
+static uint32_t print_own_options(const struct reading *reading, bool are_usual)
+{
+    uint32_t count = 0;
+    for (const struct option_row *row = reading->list; row < reading->list + reading->own_count;
+         row++) {
+        if (examples_use_option(reading->call->command->name, row->name) != are_usual)
+            continue;
+        option_help(stdout, row->name, row->argument, row->help);
+        count++;
+    }
+    return count;
+}
+
 static void help_write(const struct reading *reading)
 {
     const struct command *command = reading->call->command;
-    printf("usage: stagger %s%s%s [OPTIONS]\n\n%s\n\n", command->name, command->operand ? " " : "",
-           command->operand ? command->operand : "", command->about);
-    for (uint32_t i = 0; i < reading->own_count; i++)
-        option_help(stdout, reading->list[i].name, reading->list[i].argument,
-                    reading->list[i].help);
+    printf("usage: stagger %s%s%s [OPTIONS]\n\n", command->name, command->operand ? " " : "",
+           command->operand ? command->operand : "");
+    examples_print(command->name);
+    printf("%s\n\n", command->about);
+    uint32_t usual = print_own_options(reading, true);
+    if (usual > 0 && usual < reading->own_count)
+        puts("\nMore options:");
+    (void)print_own_options(reading, false);
     option_help(stdout, "help", NULL, "show this text");
     if (command->input->bare && reading->setting_count == 0)
         return;

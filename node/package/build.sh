@@ -4,7 +4,7 @@
 #     sh node/package/build.sh [amd64] [arm64]
 #
 # On Debian 12 with the tools of libraries.lock that happens right here. Elsewhere it happens in a Debian 12 of its own, which is made in
-# ~/.cache/stagger at the first time; that takes root or sudo, and mmdebstrap and bubblewrap. STAGGER_APART=1 does so on Debian 12 as well.
+# ~/.cache/stagger at the first time; that takes root or sudo. STAGGER_APART=1 does so on Debian 12 as well.
 set -eu
 cd -- "$(dirname -- "$0")/../.."
 lock=node/package/libraries.lock
@@ -44,10 +44,10 @@ apart() {
 }
 
 [ $# -gt 0 ] || set -- amd64
-if [ -z "${STAGGER_APART-}" ] && grep -qs '^VERSION_ID="12"' /etc/os-release && has_tools; then
-    sh tests/setup-debian.sh --package
+if [ -z "${STAGGER_APART-}" ] && grep -qs '^VERSION_ID="12"' /etc/os-release && sh tests/setup-debian.sh --package && has_tools; then
     run=
 else
+    sh tests/setup-debian.sh --apart
     apart sh -c 'git config --global --add safe.directory "*" && sh tests/setup-debian.sh --package'
     run=apart
 fi

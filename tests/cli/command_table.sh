@@ -30,7 +30,7 @@ says() {
 
 expect 0 0 "$STAGGER" --version
 says "stagger "
-expect 0 0 "$STAGGER" --help
+expect 0 0 "$STAGGER" --help --all
 for command in chain keys tx replay turns sim; do
     says "  $command "
 done

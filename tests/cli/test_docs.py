@@ -86,6 +86,25 @@ def find_unknown_argument(words):
     return next((flag for flag in flags if not re.search(rf"{re.escape(flag)}(?![\w-])", said)), None)
 
 
+class Help(unittest.TestCase):
+    def list_commands(self, *family):
+        return re.findall(r"(?m)^  ([a-z][a-z-]*) ", read_help(*family or ("--help", "--all")))
+
+    def test_the_overview_fits_a_screen_and_names_every_command(self):
+        lines = read_help().splitlines()
+        self.assertLess(len(lines), 24)
+        self.assertLessEqual(max(map(len, lines)), 80)
+        self.assertEqual(set(self.list_commands()) - set(re.findall(r"[a-z-]+", read_help())), {"update-genesis", "rollback-genesis"})
+
+    def test_every_command_has_examples_whose_options_it_lists(self):
+        for name in self.list_commands():
+            for command in [(name, word) for word in self.list_commands(name)] or [(name,)]:
+                examples = re.findall(r"(?m)^    stagger .*", read_help(*command))
+                self.assertTrue(examples, command)
+                for option in re.findall(r"--[a-z-]+", " ".join(examples)):
+                    self.assertRegex(read_help(*command), rf"(?m)^  {option}\s", command)
+
+
 class Lines(unittest.TestCase):
     def test_commands_and_options_exist(self):
         seen = 0

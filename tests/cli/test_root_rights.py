@@ -79,7 +79,7 @@ FAMILIES = ("chain", "host", "signing-state", "keys", "backup", "upgrade", "gene
 
 def list_commands():
     def list_words(*words):
-        text = subprocess.run([os.environ["STAGGER"], *words, "--help"], capture_output=True, text=True, check=True).stdout
+        text = subprocess.run([os.environ["STAGGER"], *words, "--help", *([] if words else ["--all"])], capture_output=True, text=True, check=True).stdout
         return re.findall(r"(?m)^  ([a-z-]+) ", text)
     commands = [f"{name} {word}".strip() for name in list_words() for word in (list_words(name) if name in FAMILIES else [""])]
     return [*commands, "upgrade step"]

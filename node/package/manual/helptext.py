@@ -106,7 +106,7 @@ class Command:
 
 def read_command(stagger: list[str], words: list[str], about: str) -> Command:
     """The command, and every one that its help lists."""
-    command = Command(words, about, parse(ask(stagger, *words, "--help")))
+    command = Command(words, about, parse(ask(stagger, *words, "--help", *([] if words else ["--all"]))))
     rows = [row for row in command.help.rows() if not row.name.startswith("-")]
     with ThreadPoolExecutor() as pool:
         command.below = list(pool.map(lambda row: read_command(stagger, [*words, row.name], row.text), rows))

@@ -29,7 +29,10 @@ def command_page(command: Command, version: str) -> str:
         elif heading == ".SH DESCRIPTION\n":
             out += heading
             heading = ""
-        out += f".PP\n{roff.inline(block.text)}\n" if block.text else ""
+        if block.text.startswith("Examples:\n"):
+            out += roff.code(block.text.partition("\n")[2])
+        elif block.text:
+            out += f".PP\n{roff.inline(block.text)}\n"
         out += "".join(roff.entry(row.name, row.argument, row.text) for row in block.rows)
     others = [each.page for each in command.below] or ["-".join(["stagger", *command.words[:-1]])]
     return out + roff.see_also([(page, 1) for page in others] + [("agent.conf", 5)])
