@@ -103,6 +103,8 @@ static void note_first_fall(struct group_member *member)
 static void track_falls(struct group_member *member)
 {
     if (member->health == GROUP_CLOSED && member->was_open) {
+        if (member->is_cut) /* however long it has lacked its link, this can be a version's work */
+            member->doubted = member->look.answered;
         if (member->fell.ms != 0)
             member->relapse = (struct group_relapse){member->fell, member->doubted};
         else

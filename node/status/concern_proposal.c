@@ -10,26 +10,13 @@
 
 /* A proposal needs nothing of the operator yet, so it is a note, and is notified once. Its info has
  * a stranger's links, which stay out of messages. */
-static void report_proposal(const struct chain_facts *facts, const struct query_proposal *proposal,
+static void report_proposal(const char *kind, uint64_t number, const char *text,
                             struct concerns *all)
 {
-    char about[MESSAGE_ABOUT_MAX], text[PROPOSALS_TEXT_MAX];
-    snprintf(about, sizeof about, "proposal %" PRIu64, proposal->id);
-    struct concern *concern =
-        concern_add(all, MESSAGE_PROPOSAL, MESSAGE_INFO, about, 0,
-                    "%s; `stagger chain plan` shows it", proposals_describe(facts, proposal, text));
-    if (concern)
-        concern->once = true;
-}
-
-static void report_signal(const struct chain_proposals *proposals, struct concerns *all)
-{
-    char about[MESSAGE_ABOUT_MAX], text[PROPOSALS_TEXT_MAX];
-    if (!proposals_describe_signal(proposals, text))
-        return;
-    snprintf(about, sizeof about, "version %" PRIu64, proposals->signal.version);
-    struct concern *concern =
-        concern_add(all, MESSAGE_PROPOSAL, MESSAGE_INFO, about, 0, "%s", text);
+    char about[MESSAGE_ABOUT_MAX];
+    snprintf(about, sizeof about, "%s %" PRIu64, kind, number);
+    struct concern *concern = concern_add(all, MESSAGE_PROPOSAL, MESSAGE_INFO, about, 0,
+                                          "%s; `stagger chain plan` shows it", text);
     if (concern)
         concern->once = true;
 }
@@ -55,7 +42,10 @@ void concerns_check_proposals(const struct agent *agent, struct concerns *all)
     if (!proposals || !proposals->is_current)
         return;
     concern_mark_known(all, MESSAGE_PROPOSAL, !*proposals->trouble || proposals->height > 0);
-    report_signal(proposals, all);
+    char text[PROPOSALS_TEXT_MAX];
+    if (proposals_describe_signal(proposals, text))
+        report_proposal("version", proposals->signal.version, text, all);
     for (uint32_t i = proposals->count; i-- > 0 && listed < LISTED_MAX; listed++)
-        report_proposal(facts, &proposals->list[i], all);
+        report_proposal("proposal", proposals->list[i].id,
+                        proposals_describe(facts, &proposals->list[i], text), all);
 }

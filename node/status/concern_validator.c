@@ -157,7 +157,8 @@ static bool has_just_rejoined(const struct agent *agent)
 static bool is_step_being_retried(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
-    bool plain = m->step == STEP_START && m->state == COORD_IDLE && !m->trial;
+    bool plain =
+        m->step == STEP_START && (m->state == COORD_IDLE || m->state == COORD_DONE) && !m->trial;
     return m->step != STEP_NONE && m->attempts > 0 && !plain;
 }
 
@@ -352,11 +353,12 @@ static bool is_known_to_sign(const struct agent *agent)
     if (!agent_is_ready(agent) || !agent_in_set(agent) ||
         !view_live(agent_view(agent), agent->core.self))
         return false;
+    if (agent->alarm.is_silent ||
+        guard_chain_height(agent) > view_head(agent_view(agent)).n + CONCERN_BEHIND_BLOCKS)
+        return false;
     if (chain == VERDICT_CHAIN_IDLES)
         return status_node_answers(agent);
-    return !agent->alarm.is_silent && agent->follow.block_seen_ms > 0 &&
-           chain == VERDICT_CHAIN_MOVES &&
-           guard_chain_height(agent) <= view_head(agent_view(agent)).n + CONCERN_BEHIND_BLOCKS &&
+    return agent->follow.block_seen_ms > 0 && chain == VERDICT_CHAIN_MOVES &&
            !(agent_get_own_node(agent)->catching_up &&
              agent_get_own_node(agent)->latest.n >= view_head(agent_view(agent)).n);
 }

@@ -120,8 +120,13 @@ static void describe_reminder(const struct agent *agent, char *text, size_t size
 {
     const struct height_plan *plan = &agent->upgrade->at_height.plan;
     struct fault why = {""};
+    const char *readiness;
     (void)versions_are_switched(agent->settings, &why);
-    if (at_height_has_halted(agent))
+    if (runtime_driver(agent->settings)->takes_image &&
+        versions_get_readiness(agent, &readiness) != READY_NOTHING)
+        snprintf(text, size, "upgrade %.60s at height %" PRIu64 ": %s", plan->name, plan->height,
+                 readiness);
+    else if (at_height_has_halted(agent))
         snprintf(text, size,
                  "the chain has halted at height %" PRIu64 " for upgrade %.60s, and this agent "
                  "does not install the new version (%.150s): install it and start the node, unless "

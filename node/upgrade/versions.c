@@ -110,7 +110,8 @@ static enum ready_state find_in_inner_tree(const struct agent *agent, const char
         return READY_NOTHING;
     if (ready_is_binary_installed(&tree, name))
         return READY_OK;
-    return binary.predates_start ? READY_ABSENT : READY_NOTHING;
+    return binary.predates_start || !agent->upgrade->at_height.manages ? READY_ABSENT
+                                                                       : READY_NOTHING;
 }
 
 bool versions_is_present(const struct agent *agent, const char *name)
@@ -253,7 +254,7 @@ bool versions_are_unseen(const struct agent *agent)
 enum ready_state versions_get_readiness(const struct agent *agent, const char **text)
 {
     const struct next_binary *program = &agent->upgrade->program;
-    enum ready_state inner = find_in_inner_tree(agent, program->name);
+    enum ready_state inner = find_in_inner_tree(agent, agent->upgrade->at_height.plan.name);
     if (inner != READY_NOTHING) {
         *text =
             inner == READY_OK
@@ -292,7 +293,8 @@ struct shell_line versions_advise(const struct agent *agent, const char *name)
         return SHELL_LINE("stagger", "upgrade", "prepare", "--name", name, "--file", "FILE");
     if (runtime_driver(agent->settings)->takes_image)
         return SHELL_LINE("stagger", "upgrade", "prepare", "--name", name, "--image", "IMAGE");
-    if (get_kind(agent) == VERSIONS_IN_TREE || has_folders(&agent->upgrade->program))
+    if (versions_get_kind(agent->settings) == VERSIONS_IN_TREE ||
+        has_folders(&agent->upgrade->program))
         return SHELL_LINE("stagger", "upgrade", "prepare", "--name", name, "--file", "FILE");
     return agent->follow.halted && !agent->upgrade->timed
                ? SHELL_LINE("stagger", "reboot", "--to", "VERSION")

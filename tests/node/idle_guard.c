@@ -148,3 +148,14 @@ bool target_is_early(const struct agent *a, const char *target, bool is_forced, 
     (void)a, (void)target, (void)is_forced, (void)text, (void)size;
     return false;
 }
+
+const char *guard_ask_version_name(struct agent *a, const char *version)
+{
+    (void)a, (void)version;
+    return "";
+}
+
+void guard_forget_version_name(struct agent *a)
+{
+    (void)a;
+}

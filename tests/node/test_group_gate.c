@@ -75,7 +75,7 @@ static void only_an_accepted_reboot_forgives_a_loss(void **state)
     desk_agent->turn.asked_ms = zclock_mono(); /* a command that was refused */
     expect_wait(GROUP_WAIT_SUSPECT);
     group_note_reboot(desk_agent);
-    expect_wait(GROUP_GO);
+    expect_wait(GROUP_WAIT_SENTRY); /* only the order is left */
 }
 
 static void a_suspended_core_forgives_no_loss(void **state)
@@ -101,7 +101,7 @@ static void a_request_from_the_journal_is_as_old_as_the_agent(void **state)
     desk_agent->core.memory.errand = ERRAND_NONE;
     assert_true(group_withholds_turn(desk_agent));
     desk_agent->core.memory.errand = ERRAND_REBOOT;
-    expect_wait(GROUP_GO);
+    expect_wait(GROUP_WAIT_SENTRY); /* only the order is left */
 }
 
 static void a_rollback_elsewhere_is_reported_with_the_command(void **state)
@@ -116,7 +116,7 @@ static void a_rollback_elsewhere_is_reported_with_the_command(void **state)
     assert_string_equal(why.code, "group-version");
     assert_non_null(strstr(why.sentence, "`stagger reboot --to v9`"));
     group_note_reboot(desk_agent);
-    expect_wait(GROUP_GO);
+    expect_wait(GROUP_WAIT_SENTRY); /* only the order is left */
 }
 
 static void a_refused_command_in_a_halt_overrules_no_group(void **state)
@@ -188,19 +188,19 @@ static void only_version_numbers_tell_versions_apart(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test(only_version_numbers_tell_versions_apart),
-    cmocka_unit_test_setup_teardown(name, desk_begin, leave_group)
-        const struct CMUnitTest tests[] = {
-            TEST(only_an_accepted_reboot_forgives_a_loss),
-            TEST(a_suspended_core_forgives_no_loss),
-            TEST(a_request_from_the_journal_is_as_old_as_the_agent),
-            TEST(a_rollback_elsewhere_is_reported_with_the_command),
-            TEST(a_refused_command_in_a_halt_overrules_no_group),
-            TEST(a_failing_rollback_holds_back_no_turn),
-            TEST(a_validator_in_the_set_does_not_wait_for_its_slot_in_a_stop),
-            cmocka_unit_test_setup_teardown(force_needs_the_slot_on_a_chain_without_a_pause,
-                                            desk_begin_open, leave_group),
-        };
+#define TEST(name) cmocka_unit_test_setup_teardown(name, desk_begin, leave_group)
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_version_numbers_tell_versions_apart),
+        TEST(only_an_accepted_reboot_forgives_a_loss),
+        TEST(a_suspended_core_forgives_no_loss),
+        TEST(a_request_from_the_journal_is_as_old_as_the_agent),
+        TEST(a_rollback_elsewhere_is_reported_with_the_command),
+        TEST(a_refused_command_in_a_halt_overrules_no_group),
+        TEST(a_failing_rollback_holds_back_no_turn),
+        TEST(a_validator_in_the_set_does_not_wait_for_its_slot_in_a_stop),
+        cmocka_unit_test_setup_teardown(force_needs_the_slot_on_a_chain_without_a_pause,
+                                        desk_begin_open, leave_group),
+    };
 #undef TEST
     return cmocka_run_group_tests_name("group_gate", tests, NULL, NULL);
 }
