@@ -24,6 +24,8 @@ struct docker_inside {
     const char *name;   /* docker.container */
     const char *folder; /* the agent's, where `how` is saved */
     int64_t grace_ms;   /* how long the node gets to exit */
+    uint64_t seen_run,
+        seen_binary; /* fingerprints of a run of the node, and of its file when that was first seen */
     void *owner;
     void (*done)(void *owner, bool ok, const char *text);
     void (*sight)(void *owner, bool ok, const char *text); /* the same for docker_inside_runs() */

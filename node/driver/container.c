@@ -12,10 +12,11 @@
 #include "node/base/field.h"
 #include "node/home/places.h"
 #include "node/driver/binary_command.h"
+#include "proto/base/text.h"
 
 #define STOP_MAX_S 3600
 #define STATUS_KILLED (128 + SIGKILL)
-#define ENTRY_POINT_S 10 /* in which an entry point can still copy files, or change their owner */
+#define ENTRY_POINT_S 60 /* in which an entry point can still copy files */
 
 bool container_check_name(const struct settings *settings, struct fault *fault)
 {
@@ -169,8 +170,9 @@ struct volume_binary container_find_volume_binary(const struct container *contai
     struct time_stamp started;
     struct stat about;
     char path[PATH_MAX];
-    if ((seen->running && !docker_inside_runs(inside)) ||
-        !field_parse_time(seen->started_at, strlen(seen->started_at), &started))
+    bool is_between_runs = seen->running && !docker_inside_runs(inside);
+    uint64_t run = text_hash(seen->started_at) + text_hash(inside->program) + (uint64_t)inside->pid;
+    if (!field_parse_time(seen->started_at, strlen(seen->started_at), &started))
         return found;
     for (const struct docker_mount *mount = seen->mounts; *mount->inside; mount++) {
         if (!place_is_within(inside->program, mount->inside))
@@ -179,12 +181,17 @@ struct volume_binary container_find_volume_binary(const struct container *contai
                  inside->program + strlen(mount->inside));
         found = (struct volume_binary){.fingerprint = 0};
         snprintf(found.path, sizeof found.path, "%.*s", (int)sizeof found.path - 1, path);
-        /* A file that was changed after the entry point has run is not the one that runs. */
-        if (lstat(path, &about) != 0 || !S_ISREG(about.st_mode) ||
-            about.st_ctime > started.seconds + ENTRY_POINT_S)
+        if (is_between_runs || lstat(path, &about) != 0 || !S_ISREG(about.st_mode))
             continue;
         found.fingerprint = disk_fingerprint_file(path);
-        found.predates_start = about.st_mtime < started.seconds;
+        found.is_lasting =
+            about.st_mtime < started.seconds || about.st_mtime > started.seconds + ENTRY_POINT_S;
     }
+    if (found.fingerprint == 0)
+        return found;
+    if (inside->seen_run != run) /* a file that is replaced later is not the one that runs */
+        inside->seen_binary = found.fingerprint;
+    inside->seen_run = run;
+    found.fingerprint = inside->seen_binary;
     return found;
 }

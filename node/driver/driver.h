@@ -64,7 +64,7 @@ struct runtime_line {
 struct volume_binary {
     char path[512];       /* on the host */
     uint64_t fingerprint; /* 0: it is not, or that is not known */
-    bool predates_start;  /* of the container, so its entry point has not copied it there */
+    bool is_lasting;      /* no entry point has copied it there at the container's start */
 };
 
 /* A trait that is not named is false. */

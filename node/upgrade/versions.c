@@ -110,8 +110,7 @@ static enum ready_state find_in_inner_tree(const struct agent *agent, const char
         return READY_NOTHING;
     if (ready_is_binary_installed(&tree, name))
         return READY_OK;
-    return binary.predates_start || !agent->upgrade->at_height.manages ? READY_ABSENT
-                                                                       : READY_NOTHING;
+    return binary.is_lasting || !agent->upgrade->at_height.manages ? READY_ABSENT : READY_NOTHING;
 }
 
 bool versions_is_present(const struct agent *agent, const char *name)
@@ -239,7 +238,7 @@ bool versions_check_image_matters(const struct agent *agent, struct fault *fault
 {
     uint64_t height = agent->node.agreed.height;
     if (height == 0 || height != agent->upgrade->at_height.plan.height || !agent->runtime ||
-        !runtime_find_volume_binary(agent->runtime).predates_start)
+        !runtime_find_volume_binary(agent->runtime).is_lasting)
         return true;
     return fault_set(fault, "the container starts its binary from a volume, as cosmovisor does, so "
                             "the node stays halted at that height: replace the binary there, then "

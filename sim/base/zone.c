@@ -87,7 +87,11 @@ static bool find_abbreviation(const char *text, int32_t *minutes)
                  {"Pacific Time", -8},
                  {"Eastern Standard Time", -5},
                  {"Pacific Standard Time", -8},
-                 {"Central European Time", 1}};
+                 {"Central European Time", 1},
+                 {"Central Standard Time", -6},
+                 {"ET", -5},
+                 {"PT", -8},
+                 {"Beijing", 8}};
     for (size_t i = 0; i < sizeof known / sizeof *known; i++)
         if (strcasecmp(text, known[i].name) == 0) {
             *minutes = 60 * known[i].hours;
@@ -145,7 +149,8 @@ static int find_offsets(const char *text, int32_t *minutes)
         bool can_begin =
             !strchr(DIGITS " ", *at) && (at == text || follows_base || strchr(" ([/", at[-1]));
         const char *end = can_begin ? parse_signed_hours(at, &found) : NULL;
-        if (!end)
+        bool is_range = at - text >= 2 && at[-1] == ' ' && isdigit((unsigned char)at[-2]);
+        if (!end || is_range)
             continue;
         bool goes_on = *end && (isdigit((unsigned char)end[1]) ||
                                 (isalnum((unsigned char)*end) && *end != 'h'));
@@ -178,13 +183,25 @@ static bool find_city(const char *text, int32_t *minutes)
 bool zone_parse(const char *text, int32_t *minutes)
 {
     char copy[ZONE_TEXT_MAX], *rest = NULL;
+    bool is_abbreviation = false;
     if (parse_whole_zone(text, minutes))
         return true;
     if (strpbrk(text, DIGITS))
         return find_offsets(text, minutes) == 1;
     (void)snprintf(copy, sizeof copy, "%s", text);
-    for (char *part = strtok_r(copy, "(),/", &rest); part; part = strtok_r(NULL, "(),/", &rest))
-        if (find_abbreviation(text_trim(part), minutes) || find_city(text_trim(part), minutes))
-            return true;
-    return false;
+    int count = 0;
+    for (char *part = strtok_r(copy, "(),/", &rest); part; part = strtok_r(NULL, "(),/", &rest)) {
+        int32_t found;
+        part = text_trim(part);
+        if (!find_abbreviation(part, &found) && !find_city(part, &found)) {
+            if (count > 0 && !is_abbreviation) /* "Victoria, Canada" is not the one in Australia */
+                return false;
+        } else if (count++ == 0) {
+            *minutes = found;
+            is_abbreviation = isupper((unsigned char)part[1]);
+        } else if (abs(found - *minutes) > 60) { /* more than summer time */
+            return false;
+        }
+    }
+    return count > 0;
 }

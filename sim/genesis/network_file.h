@@ -48,9 +48,9 @@ struct network_reading {
     uint32_t
         repeats; /* validators with the name of an earlier one, and no address to tell them apart */
     char repeated[INPUT_QUOTE_MAX]; /* one such name */
-    bool has_zone_column, has_status_column, has_date_column;
+    bool has_zone_column, has_status_column, has_several_dates;
     struct {
-        uint32_t zones, states, names;
+        uint32_t zones, states, jailed, names;
     } known;                                          /* for so many validators */
     char doubts[READING_DOUBTS_MAX][INPUT_ERROR_MAX]; /* what might have been misread */
     uint32_t doubt_count;

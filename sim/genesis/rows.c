@@ -38,6 +38,7 @@ struct validator_row *rows_append(struct validator_rows *rows)
                                                      .jailed = "",
                                                      .active = "",
                                                      .zone = "",
+                                                     .owner = "",
                                                      .label = "",
                                                      .power_text = ""};
     return &rows->list[rows->count++];
@@ -303,6 +304,7 @@ static void add_records(const struct validator_rows *rows, const struct power_su
         if (!*record->moniker)
             (void)snprintf(record->moniker, GENESIS_MONIKER_MAX, "validator %u", v);
         read_zone(row, v, sums->count, reading);
+        reading->known.jailed += *row->jailed != '\0';
         reading->known.states += *row->status != '\0';
         reading->known.names += *row->name != '\0';
     }
@@ -314,19 +316,21 @@ static int compare_addresses(const void *a, const void *b)
                   ((const struct genesis_record *const *)b)[0]->address, ADDRESS_SIZE);
 }
 
+#define OWNER_MIN 8 /* characters of an address; fewer are a word such as "unknown" */
+
 static int compare_names(const void *a, const void *b)
 {
     return strcasecmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* Counts the validators whose name an earlier one has, unless an address or a key tells them apart. */
+/* Counts the validators whose operator's address, or else name, an earlier one has, unless a consensus address or a key tells them apart. */
 static void count_repeated_names(const struct validator_rows *rows, struct network_reading *reading)
 {
     const char **names = array_new(rows->count, sizeof *names);
     uint32_t count = 0;
     for (const struct validator_row *row = rows->list; row < rows->list + rows->count; row++)
         if (!row->left_out && *row->name && !*row->address && !*row->key)
-            names[count++] = row->name;
+            names[count++] = strlen(row->owner) >= OWNER_MIN ? row->owner : row->name;
     qsort(names, count, sizeof *names, compare_names);
     for (uint32_t i = 1; i < count; i++)
         if (strcasecmp(names[i - 1], names[i]) == 0 && reading->repeats++ == 0)
@@ -366,7 +370,7 @@ bool rows_build_network(struct validator_rows *rows, struct genesis *genesis,
         return false;
     count_repeated_names(rows, reading);
     /* Two validators can have one name, but hardly a third of them. */
-    if (reading->has_date_column && 3 * reading->repeats >= sums.count)
+    if (reading->has_several_dates && 3 * reading->repeats >= sums.count)
         return input_fail(
             error,
             "'%s' is listed twice, and %u rows in all repeat a name; keep the rows of one date",

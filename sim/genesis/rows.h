@@ -26,6 +26,7 @@
 struct validator_row {
     uint32_t line; /* of a table; 0: it is from a list */
     const char *name, *address, *key, *status, *jailed, *active, *zone;
+    const char *owner; /* the operator's address */
     const char *label; /* the first cell of its line that is not empty */
     const char *power_text;
     double power;         /* below 0: its cell has no valid number */

@@ -313,6 +313,17 @@ static bool check_cell_count(const struct table *table, const struct table_line 
     return true;
 }
 
+static bool has_several_dates(const struct table *table, uint32_t name)
+{
+    uint32_t date = find_column(table, (const char *const[]){"date", "day", "timestamp", "snapshot",
+                                                             "snapshotdate", "asof", "height",
+                                                             "blockheight", NULL});
+    for (uint32_t i = 1; date != name && i < table->count; i++)
+        if (strcmp(table_get_cell(&table->lines[i], date), table_get_cell(table->lines, date)) != 0)
+            return true;
+    return false;
+}
+
 /* Adds a row for each line below the titles. */
 static void add_rows(const struct table *table, uint32_t power, char mark,
                      struct validator_rows *rows, struct network_reading *reading)
@@ -329,6 +340,8 @@ static void add_rows(const struct table *table, uint32_t power, char mark,
     uint32_t address =
         find_column(table, (const char *const[]){"address", "consensusaddress", NULL});
     uint32_t zone = find_zone_column(table);
+    uint32_t owner = find_column(table, (const char *const[]){"operatoraddress", "validatoraddress",
+                                                              "valoper", "valoperaddress", NULL});
     const uint32_t taken[] = {power, status, jailed, active, zone};
     uint32_t name = find_name_column(table, taken, sizeof taken / sizeof *taken);
     const char *title = table_get_cell(table->titles, power);
@@ -341,6 +354,7 @@ static void add_rows(const struct table *table, uint32_t power, char mark,
         row->jailed = table_get_cell(line, jailed);
         row->active = table_get_cell(line, active == power ? NO_COLUMN : active);
         row->zone = table_get_cell(line, zone);
+        row->owner = table_get_cell(line, owner);
         row->power_text = table_get_cell(line, power);
         row->power = numbers_parse(row->power_text, mark);
         for (row->label = line->cells; !*row->label;) /* no line is blank */
@@ -354,9 +368,7 @@ static void add_rows(const struct table *table, uint32_t power, char mark,
     }
     reading->has_zone_column = zone != NO_COLUMN;
     reading->has_status_column = status != NO_COLUMN;
-    uint32_t date =
-        find_column(table, (const char *const[]){"date", "day", "timestamp", "snapshot", NULL});
-    reading->has_date_column = date != NO_COLUMN && date != name;
+    reading->has_several_dates = has_several_dates(table, name);
     rows->is_staked = strcmp(title, "tokens") == 0;
     rows->is_percent = strchr(title, '%') != NULL;
 }

@@ -10,7 +10,6 @@
 
 #define SLOWEST_MS 55000
 #define FASTEST_MS 100
-#define SURE_BLOCKS 5 /* beyond those that the chain forgives, each with a failed round */
 #define POWER_LOW 1000000
 #define POWER_HIGH INT64_C(1000000000000000)
 
@@ -187,10 +186,9 @@ static void simulate_without_pauses(struct participants *participants,
         if (together && seconds > row->upgrade.standstill_s)
             row->upgrade.standstill_s = seconds;
     }
-    double forgiven = (double)(history->slashing_window - history->slashing_must);
-    count_jailed(participants, history,
-                 1000 * result.halted_s +
-                     (forgiven + SURE_BLOCKS) * (double)(config.block_ms + config.round_ms));
+    double sure_ms = jail_compute_sure_ms(history->slashing_window - history->slashing_must,
+                                          config.block_ms, config.round_ms);
+    count_jailed(participants, history, 1000 * result.halted_s + sure_ms);
     jail_destroy(&participants->jail);
 }
 

@@ -94,7 +94,7 @@ const char *answer_write_help(char text[ANSWER_TEXT_MAX], const struct summary *
 {
     char needed[WORDS_MAX], least[WORDS_MAX], most[WORDS_MAX];
     const struct report_spread *had = &s->spreads[SPREAD_UNATTENDED];
-    if (had->count == 0)
+    if (s->needed < 0)
         return NULL;
     report_weight(least, true, (uint64_t)had->min);
     report_weight(most, true, (uint64_t)had->max);
@@ -138,8 +138,11 @@ static void write_headline(struct answer *answer, const struct summary *s)
 {
     char runs[WORDS_MAX], count[WORDS_MAX], what[ANSWER_TEXT_MAX], chance[ANSWER_TEXT_MAX];
     words_number(runs, s->runs);
-    answer_headline(answer, "%s in %s.", answer_name_long_halt(what, s),
-                    answer_write_chance(chance, s->long_halts, s->runs));
+    if (s->upgrade && s->spreads[SPREAD_STANDSTILL].count == 0)
+        answer_headline(answer, "The simulation ends before the halt.");
+    else
+        answer_headline(answer, "%s in %s.", answer_name_long_halt(what, s),
+                        answer_write_chance(chance, s->long_halts, s->runs));
     describe_duration(answer, s);
     if (s->halts)
         answer_headline(answer, "%s in %s of %s run%s.",
@@ -182,6 +185,10 @@ static void add_findings(struct sheet *findings, const struct summary *s)
     char chance[ANSWER_TEXT_MAX], help[ANSWER_TEXT_MAX], count[WORDS_MAX];
     if (answer_write_help(help, s))
         sheet_add(findings, "A%s", help + 1);
+    if (s->runs < RARE_IN)
+        sheet_add(findings,
+                  "It takes at least %d runs to show that something is rarer than 1 in %d.",
+                  RARE_IN, RARE_IN);
     sheet_add(findings, "%s in %s.",
               s->upgrade ? answer_name_failed_upgrade(s, 1) : "The chain halts",
               answer_write_chance(chance, s->halts, s->runs));

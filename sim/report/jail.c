@@ -7,6 +7,8 @@
 
 #include "sim/base/common.h"
 
+#define SPARE_BLOCKS 5
+
 struct missed_span {
     uint64_t first, count;
 };
@@ -88,6 +90,11 @@ void jail_note_lost(struct jail_watch *watch, uint32_t validator)
 {
     if (watch && watch->allowed < watch->window)
         watch->validators[validator].jailed = true;
+}
+
+double jail_compute_sure_ms(uint64_t forgiven, int64_t block_ms, int64_t round_ms)
+{
+    return (double)(forgiven + SPARE_BLOCKS) * (double)(block_ms + round_ms);
 }
 
 void jail_fill_result(const struct jail_watch *watch, const struct genesis_record *records,

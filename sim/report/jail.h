@@ -23,6 +23,9 @@ void jail_note_first_misses(struct jail_watch *watch, uint32_t validator, uint64
 /* Records that the validator never signs again while the chain continues. */
 void jail_note_lost(struct jail_watch *watch, uint32_t validator);
 
+/* Returns an absence that is jailed whoever proposes: even if each block waits for a failed round. */
+double jail_compute_sure_ms(uint64_t forgiven, int64_t block_ms, int64_t round_ms);
+
 /* Writes the jailed validators to `jail`. One is listed by name only if singled_out[validator] is
  * true, because for the others it is chance. */
 void jail_fill_result(const struct jail_watch *watch, const struct genesis_record *records,

@@ -447,7 +447,7 @@ void report_json_summary(FILE *out, const struct summary *s)
     put_number(out, "long_s", s->long_s, 3);
     put_count(out, "long_halts", s->long_halts);
     put_chance(out, "long_halt", s->long_halts, s->runs);
-    if (s->spreads[SPREAD_UNATTENDED].count) {
+    if (s->runs > 0 && s->needed >= 0) {
         put_spread(out, "unattended_power", &s->spreads[SPREAD_UNATTENDED], 1);
         put_needed(out, s->needed);
     }

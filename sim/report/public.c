@@ -17,11 +17,20 @@ static void cut_text(char *from, const char *to)
 
 /* --- options --- */
 
+/* Finds an option after one of the words with which the simulator advises one. A validator's name can have dashes too. */
 static char *find_option(char *text)
 {
+    static const char *const leads[] = {"pass ",    " an ", "later ", "leave out ", " with ",
+                                        "without ", "; ",   " or ",   " of ",       " by "};
+    if (strncmp(text, "--", 2) == 0)
+        return text;
     for (char *at = text; (at = strstr(at, "--")) != NULL; at++)
-        if ((at == text || at[-1] == ' ') && islower((unsigned char)at[2]))
-            return at;
+        for (size_t i = 0; i < sizeof leads / sizeof *leads; i++) {
+            size_t length = strlen(leads[i]);
+            if ((size_t)(at - text) >= length && strncmp(at - length, leads[i], length) == 0 &&
+                islower((unsigned char)at[2]))
+                return at;
+        }
     return NULL;
 }
 
@@ -53,8 +62,8 @@ void public_copy_sentences(struct sheet *to, const struct sheet *sentences)
 
 /* --- folders --- */
 
-/* Removes the folders wherever the JSON text has this path. A label can lack the end of a long one. */
-static void drop_folders_of(char *json, const char *path)
+/* Removes the folders wherever the JSON text has this path. The last `kept` of them stay. A label can lack the end of a long path. */
+static void drop_folders_of(char *json, const char *path, uint32_t kept)
 {
     char *quoted = NULL;
     size_t size = 0;
@@ -66,6 +75,10 @@ static void drop_folders_of(char *json, const char *path)
         quoted[--size] = '\0';
     while (quoted[size - 1] == '/');
     char *escaped = quoted + 1, *slash = strrchr(escaped, '/');
+    while (slash && kept > 0) {
+        slash = slash > escaped ? slash - 1 : NULL;
+        kept -= slash && *slash == '/';
+    }
     if (slash && slash > escaped && *escaped == '/')
         slash[1] = '\0';
     for (char *at = json; slash && (at = strstr(at, escaped)) != NULL;)
@@ -74,12 +87,12 @@ static void drop_folders_of(char *json, const char *path)
 }
 
 /* Adds each part of a value that is the path of a file to `paths`, also as a shell would quote it.
- * Such a value is "list:/a/times" or "genesis=/a/one.csv,/a/two.csv". */
+ * Such a value is "list:@/a/times" or "genesis=/a/one.csv,/a/two.csv". */
 static void collect_paths(const char *value, struct sheet *paths)
 {
     char path[PATH_MAX], word[4 * PATH_MAX];
     for (const char *start = value; *start; start++) {
-        if (start > value && !strchr("=,;:' ", start[-1]))
+        if (start > value && !strchr("=,;:@' ", start[-1]))
             continue;
         for (size_t length = strlen(start); length > 1; length--) {
             if (!strchr(",;' ", start[length]) || length >= sizeof path ||
@@ -102,6 +115,24 @@ static int compare_deepest_first(const void *a, const void *b)
     return (int)((strrchr(y, '/') - y) - (strrchr(x, '/') - x));
 }
 
+/* Returns how many of its folders the path needs to differ from the others with the same last part. */
+static uint32_t count_needed_folders(const char *path, const struct sheet *paths)
+{
+    uint32_t most = 0;
+    for (uint32_t i = 0; i < paths->count; i++) {
+        const char *other = paths->cells[i];
+        size_t at = strlen(path), there = strlen(other);
+        uint32_t shared = 0;
+        for (; at > 0 && there > 0 && path[at - 1] == other[there - 1]; at--, there--)
+            shared += path[at - 1] == '/';
+        most = at > 0 && there > 0 && shared > most && access(path, F_OK) == 0 &&
+                       access(other, F_OK) == 0
+                   ? shared
+                   : most;
+    }
+    return most;
+}
+
 void public_drop_folders(char *json, const struct basis *basis)
 {
     struct sheet paths = {.count = 0};
@@ -112,6 +143,6 @@ void public_drop_folders(char *json, const struct basis *basis)
     if (paths.count > 0)
         qsort(paths.cells, paths.count, sizeof *paths.cells, compare_deepest_first);
     for (uint32_t i = 0; i < paths.count; i++)
-        drop_folders_of(json, paths.cells[i]);
+        drop_folders_of(json, paths.cells[i], count_needed_folders(paths.cells[i], &paths));
     sheet_clear(&paths);
 }

@@ -176,7 +176,7 @@ static struct report_spread measure_spread(double *values, uint64_t count)
     double tail = 0.05 * (double)count, doubt = Z_95 * find_square_root(0.95 * tail);
     return (struct report_spread){
         .min = values[0],
-        .most_low = values[tail > doubt ? count - 2 - (uint64_t)(tail + doubt) : outside],
+        .most_low = values[count >= RARE_IN ? count - 2 - (uint64_t)(tail + doubt) : outside],
         .most_high = values[count - 1 - (tail > doubt ? (uint64_t)(tail - doubt) : 0)],
         .median = upper < REPORT_NEVER ? (values[(count - 1) / 2] + upper) / 2 : REPORT_NEVER,
         .most = pick_percentile(values, count, 95),
@@ -236,7 +236,8 @@ struct summary tally_summarise(struct tally *tally, double long_s)
                 values[count++] = tally->samples[k].values[i];
         s.spreads[i] = measure_spread(values, count);
         if (i == SPREAD_NEEDED)
-            s.needed = count ? values[count - 1 - (count - 1) / RARE_IN] : -1;
+            s.needed =
+                count > 0 && count == s.runs ? values[count - 1 - (count - 1) / RARE_IN] : -1;
         if (i == (int)summary_get_main_figure(&s))
             describe_main_figure(tally, values, count, &s);
     }

@@ -16,6 +16,7 @@
 #include "sim/base/common.h"
 #include "sim/config/people.h"
 #include "sim/config/values.h"
+#include "sim/cosmos/cosmos.h"
 
 /* --- validators by name --- */
 
@@ -252,7 +253,10 @@ static void mark_singled_out(struct sim_config *config, uint32_t count)
         config->fail > 0)
         return;
     for (uint32_t v = 0; v < count; v++)
-        config->operators[v].singled_out = true;
+        config->operators[v].singled_out |=
+            (double)config->reboot.list_ms[v % config->reboot.list_count] >
+            jail_compute_sure_ms(config->slashing.window - config->slashing.must,
+                                 config->block_time_ms, COSMOS_ROUND_MS);
 }
 
 static void set_zone(struct sim_config *config, uint32_t v, int32_t minutes)

@@ -78,6 +78,7 @@ static void describe_gaps(const struct genesis *g, const struct network_reading 
     } columns[] = {
         {reading->has_zone_column, reading->known.zones, "time zone", "are drawn by chance"},
         {reading->has_status_column, reading->known.states, "status", "count as active"},
+        {reading->known.jailed > 0, reading->known.jailed, "column on jail", "count as not jailed"},
         {reading->known.names > 0, reading->known.names, "name", "get a number"}};
     for (size_t i = 0; reading->is_table && i < sizeof columns / sizeof *columns; i++)
         if (columns[i].exists && columns[i].known < g->record_count)

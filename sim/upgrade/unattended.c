@@ -23,14 +23,17 @@ static int64_t measure_slack_ms(const struct network *net, const struct network_
     static const enum trouble fatal[] = {TROUBLE_GENESIS, TROUBLE_START, TROUBLE_BLOCKS,
                                          TROUBLE_SPLIT};
     const struct ladder_rung rung = ladder_rung(net->plan.kind, net->last, net->policy.trial, 0);
-    int64_t long_ms = net->config->long_ms, due_ms = net->config->upgrade.halt_ms + long_ms;
+    int64_t halt_ms = net->config->upgrade.halt_ms;
     struct network_host fresh = *host;
-    bool is_late = host->lost || (host->reaction_ms != PEOPLE_NEVER_MS &&
-                                  host->trouble_until_ms[TROUBLE_ASLEEP] > due_ms);
-    for (size_t i = 0; i < sizeof fatal / sizeof *fatal; i++)
-        is_late |= host->trouble_until_ms[fatal[i]] > due_ms;
     fresh.has_backup = fresh.exported = false;
-    return is_late ? -1 : long_ms - STOP_MS - network_build_ms(&fresh, &rung) - host->start_ms;
+    int64_t download_ms = host->prepare_ms > halt_ms ? host->prepare_ms : 0; /* it begins again */
+    int64_t slack_ms = net->config->long_ms - STOP_MS - download_ms -
+                       network_build_ms(&fresh, &rung) - host->start_ms;
+    bool is_late = host->lost || (host->reaction_ms != PEOPLE_NEVER_MS &&
+                                  host->trouble_until_ms[TROUBLE_ASLEEP] > halt_ms + slack_ms);
+    for (size_t i = 0; i < sizeof fatal / sizeof *fatal; i++)
+        is_late |= host->trouble_until_ms[fatal[i]] > halt_ms + slack_ms;
+    return is_late ? -1 : slack_ms;
 }
 
 /* Lists the members in a random order. One that was unattended gets an operator like the others. The caller frees the list. */
@@ -75,7 +78,9 @@ static double find_needed_share(const struct candidate *list, uint32_t count, bo
 
 void network_measure_unattended(const struct network *net)
 {
-    if (!net->halted)
+    bool is_open = net->result->cut_short && net->result->chain_stopped_for_good &&
+                   net->now_ms <= net->config->upgrade.halt_ms + net->config->long_ms;
+    if (!net->halted || is_open)
         return;
     struct candidate *list = list_candidates(net);
     bool is_long = report_has_long_halt(net->result, (double)net->config->long_ms / 1000);

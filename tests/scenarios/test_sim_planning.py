@@ -152,6 +152,9 @@ class Questions(unittest.TestCase):
 
 
 class Ends(unittest.TestCase):
+    def test_no_help_is_promised_that_the_runs_do_not_show(self) -> None:
+        self.assertIn("not rarer than 1 in 20 even if all", simulate(f"{UPGRADE} --runs 20 --no-agent 60% --prepare 70m")[1])
+        self.assertNotIn("unattended", simulate(f"{UPGRADE} --runs 20 --until 61m")[1])
     def test_a_slow_operator_is_not_one_who_never_comes(self) -> None:
         row = simulate(f"{UPGRADE} --no-agent 100% --people 30h")[0][0]
         self.assertEqual((row["finished"], round(row["makespan_s"] / 3600)), (True, 30))
@@ -220,11 +223,16 @@ class Names(unittest.TestCase):
         summary = simulate(f"{UPGRADE} --slashing 1000,5% --late Alpha:1m --lost 3 --runs 30")[0][-1]
         self.assertEqual((summary["jails"], summary["jailed_named"]), (30, []))
 
+    def test_a_restart_near_the_limit_names_nobody(self) -> None:
+        summary = simulate("--genesis net.csv --reboot list:310s --slashing 100,50% --runs 10")[0][-1]
+        self.assertEqual((summary["jails"] > 0, summary["jailed_named"]), (True, []))
+
     def test_a_page_has_no_folder_of_its_author(self) -> None:
         folder = Path("anna's \"plans\" 2").absolute()
         folder.mkdir()
+        Path("times").write_text("60s\n")
         (folder / "hub.csv").write_text(Path("net.csv").read_text())
-        for more in "--runs 2", "--runs 2 --vary lost=0,1", "":
+        for more in "--runs 2", "--runs 2 --vary lost=0,1", f"--reboot list:@{Path('times').absolute()}":
             simulate(f"--genesis {shlex.quote(str(folder / 'hub.csv'))} --upgrade switch --html page.html {more}")
             data = Path("page.html").read_text(encoding="utf-8").split('id="data">')[1].split("</script>")[0]
             self.assertNotRegex(data, "anna|stagger-planning|pass --")
@@ -246,6 +254,7 @@ class Tables(unittest.TestCase):
         for zone in "(UTC+01:00) Amsterdam, Berlin", "UTC+1 (CET)", "CET (gmt +1)", "CET/CEST", "+01:00 Paris":
             self.assertEqual(play("Operator timezone (UTC)", zone)[0], play("tz", "UTC+1")[0], zone)
         self.assertIn("time zone is known for 2 of 8", play("tz", "UTC+1", "", "UTC+25", "UTC+1 or UTC-5")[1])
+        self.assertIn("time zone is known for 0 of 8", play("tz", "EST / CET", "Victoria, Canada", "Berlin (9 - 5)")[1])
 
     def test_many_rows_that_are_left_out_follow_the_answer(self) -> None:
         table = "name,power,status\n" + "".join(f"v{i},{500 - i},{'jailed' if i > 9 else 'active'}\n" for i in range(90))
