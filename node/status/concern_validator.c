@@ -356,8 +356,11 @@ static bool is_known_to_sign(const struct agent *agent)
     if (agent->alarm.is_silent ||
         guard_chain_height(agent) > view_head(agent_view(agent)).n + CONCERN_BEHIND_BLOCKS)
         return false;
+    /* After a restart, the peers' last word counts until they have been asked again. */
     if (chain == VERDICT_CHAIN_IDLES)
-        return status_node_answers(agent);
+        return status_node_answers(agent) &&
+               agent->guard.progress.peers.height <=
+                   view_head(agent_view(agent)).n + CONCERN_BEHIND_BLOCKS;
     return agent->follow.block_seen_ms > 0 && chain == VERDICT_CHAIN_MOVES &&
            !(agent_get_own_node(agent)->catching_up &&
              agent_get_own_node(agent)->latest.n >= view_head(agent_view(agent)).n);

@@ -102,7 +102,7 @@ static enum ready_state find_in_inner_tree(const struct agent *agent, const char
 {
     struct cosmovisor tree = {.home = ""};
     uint64_t agreed = agent->node.agreed.height;
-    if (!agent->runtime || !*name ||
+    if (!agent->runtime || !runtime_driver(agent->settings)->takes_image || !*name ||
         (agreed > 0 && agreed == agent->upgrade->at_height.plan.height))
         return READY_NOTHING;
     const struct volume_binary binary = runtime_find_volume_binary(agent->runtime);

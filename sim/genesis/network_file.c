@@ -65,7 +65,7 @@ static bool looks_like_validator_list(const char *text)
     bool has_titles =
         !strchr(text, '{') &&
         (strcasestr(text, "power") || strcasestr(text, "stake") || strcasestr(text, "tokens") ||
-         strcspn(first, ",;\t|") < strcspn(first, "\n"));
+         strcasestr(text, "moniker") || strcasestr(text, "name,"));
     return (has_rows || has_titles) && !strstr(text, "\n{");
 }
 

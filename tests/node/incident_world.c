@@ -159,6 +159,18 @@ STAND_IN(const char *, runtime_target, const struct runtime *runtime)
     return night.target;
 }
 
+STAND_IN(uint64_t, runtime_falls, const struct runtime *runtime)
+{
+    (void)runtime;
+    return 0;
+}
+
+STAND_IN(bool, runtime_has_exited, const struct runtime *runtime)
+{
+    (void)runtime;
+    return false;
+}
+
 STAND_IN(bool, runtime_sees_node, const struct runtime *runtime)
 {
     (void)runtime;

@@ -211,7 +211,7 @@ class Options(Case):
         self.assertEqual(self.accepted("--valid 10 --seed 3").out, self.accepted("--validators 10 --seed 3").out)
 
     def test_absurd_values(self):
-        names = [name for name in self.names() if name not in (*OUTPUTS, "csv", "shrink", "power-column")]
+        names = [name for name in self.names() if name not in (*OUTPUTS, "csv", "shrink", "power-column", "name")]
         self.assertGreater(len(names), 30)
         for i, name in enumerate(names):
             for value in NUMBERS[i % 3::3]:

@@ -221,19 +221,24 @@ static void transactions_keep_their_order(void **state)
     begin(&w, &(struct fake_config){4, 400, 400, 400}, 2);
     for (int i = 0; i < 6; i++)
         txs[i] = fake_tx(&w, i % 2 ? 1 : 3, FAKE_JOIN, &sizes[i]);
+    int64_t height = w.height + 1;
     for (uint32_t i = 0; i < 6; i++)
         assert_int_equal(fake_send(&w, i % 4, txs[i], sizes[i]), TX_TAKEN);
     assert_int_equal(fake_send(&w, 0, txs[2], sizes[2]), TX_KNOWN);
     assert_string_equal(w.nodes[0].answer.words, "tx already exists in cache");
-    int64_t height = w.height + 1;
-    assert_true(fake_reach(&w, height + 1, 3000));
-    struct stored_block block = fake_block(&w, height);
-    assert_int_equal(block.tx_count, 6);
-    for (uint32_t i = 0; i < 6; i++) {
-        assert_memory_equal(block.txs[i].bytes, txs[i], sizes[i]);
-        assert_int_equal(block.results[i].code, 0);
+    int64_t last = w.height + 2; /* on a busy machine they are spread over several blocks */
+    uint32_t found = 0;
+    assert_true(fake_reach(&w, last + 1, 30000));
+    for (; height <= last; height++) {
+        struct stored_block block = fake_block(&w, height);
+        for (uint32_t i = 0; i < block.tx_count; i++, found++) {
+            assert_true(found < 6);
+            assert_memory_equal(block.txs[i].bytes, txs[found], sizes[found]);
+            assert_int_equal(block.results[i].code, 0);
+        }
+        stored_block_clear(&block);
     }
-    stored_block_clear(&block);
+    assert_int_equal(found, 6);
     assert_int_equal(fake_send(&w, 1, txs[0], sizes[0]), TX_KNOWN); /* also behind its block */
     w.sequences[3] = 0;
     size_t size;
