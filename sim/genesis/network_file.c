@@ -167,12 +167,13 @@ static bool parse_validator_list(char *text, size_t size, const struct file_job 
 
 /* --- files --- */
 
-/* Returns whether a whole line of text comes before any zero byte, as it does not in an archive. */
-static bool has_first_line(const char *text)
+/* Returns whether only lines of text come before the first zero byte, unlike in an archive. */
+static bool begins_with_lines(const char *text)
 {
-    while ((unsigned char)*text >= ' ' || *text == '\t')
-        text++;
-    return *text == '\n';
+    for (const char *at = text; *at; at++)
+        if ((unsigned char)*at < ' ' && *at != '\t' && *at != '\n')
+            return false;
+    return strchr(text, '\n') != NULL;
 }
 
 /* Returns whether the first bytes of the open file look like a list of validators. It does not move
@@ -183,7 +184,7 @@ static bool file_is_validator_list(int descriptor)
     size_t size;
     ssize_t got = pread(descriptor, raw, SNIFF_SIZE, 0);
     bool rows = got > 0 && !text_clean(raw, (size_t)got, clean, &size) &&
-                (strlen(clean) == size || has_first_line(clean)) &&
+                (strlen(clean) == size || begins_with_lines(clean)) &&
                 looks_like_validator_list(clean);
     free(raw);
     free(clean);
