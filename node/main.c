@@ -1,6 +1,7 @@
 /* The command table: the one file that sees both shells, node/ and sim/. */
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "node/base/json_value.h"
 #include "node/command/commands.h"
@@ -77,7 +78,7 @@ static const struct row {
     {"devnet", "run a whole network on this machine", .run_as_caller = devnet_main},
     {"demo", "watch a network install a new version, one node after another",
      .run_as_caller = demo_main},
-    {"--help", "show the commands of every day; --all shows this list",
+    {"--help", "show this list; on a terminal an overview, unless --all follows",
      .run_as_caller = command_help},
     {"--version", "the version and its commit; --json adds the libraries",
      .run_as_caller = command_version},
@@ -114,9 +115,10 @@ static const char overview[] =
     "`stagger COMMAND --help` shows examples and options.\n"
     "`stagger --help --all` describes every command; see also `stagger --version`.";
 
+/* Only a terminal gets the overview, because programs find the commands in the whole list. */
 static int command_help(int argc, char **argv)
 {
-    if (argc < 2 || strcmp(argv[1], "--all") != 0) {
+    if (isatty(STDOUT_FILENO) && (argc < 2 || strcmp(argv[1], "--all") != 0)) {
         puts(overview);
         return written();
     }

@@ -363,7 +363,7 @@ static void set_upgrade_height(struct agent *agent, uint64_t height, uint64_t pl
 
 /* Updates record.last_height, the height of the next upgrade, from which no rollback is possible.
  * It comes from a plan, voted or agreed, or the node's halt-height, and stays until the node is beyond it
- * with nothing on trial. */
+ * with nothing on trial that could lead back. */
 static void track_upgrade_height(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
@@ -379,7 +379,10 @@ static void track_upgrade_height(struct agent *agent)
     uint64_t unseen = find_unseen_upgrade(agent);
     if (unseen > 0)
         planned = unseen;
-    if (record->stage == TRIAL_NONE && own > height + 1)
+    bool is_only_restart = record->stage == TRIAL_INSTALLED && agent->node.step == STEP_NONE &&
+                           !record->has_switched && agent->runtime && !has_other_version(agent) &&
+                           !runtime_has_backup(agent->runtime);
+    if ((record->stage == TRIAL_NONE || is_only_restart) && own > height + 1)
         height = 0;
     if (agent->node.halted && (height == 0 || height > own + 1))
         height = own > 0 ? own : 1;

@@ -197,6 +197,7 @@ class History:
     has_little_room: bool = False
     runs_as_root: list[tuple[float, str]] = field(default_factory=list)  # of binaries that the node's user can replace
     group_keep: int = 0  # 0: the host is in no group
+    group_tells_versions: bool = False  # only in stories with one request, and an agent that keeps running
     group_sentries: tuple[int, ...] = ()  # the members that count for it
     ailments: list[Ailment] = field(default_factory=list)
     shifts: list[Shift] = field(default_factory=list)

@@ -1,4 +1,4 @@
-"""The other members of the host's group. They are simulated, have no agents, and answer only `status` and `net_info`.
+"""The other members of the host's group. They are simulated, have no agents, and answer only `status`, `net_info` and `abci_info`.
 
 A validator's group has two sentries. A sentry's group has the validator and another sentry.
 """
@@ -18,7 +18,8 @@ from .network import BASE_PORT, FOLDER, Network, format_url
 from .recorder import Recorder
 
 MEMBERS = (40, 41)  # their ports follow those of the devnet, so the host has the first slot
-KEEPS = {"keeps one": 1, "keeps two": 2}
+KEEPS = {"keeps one": 1, "keeps two": 2, "tells versions": 1}
+VERSION = "0.1.0"  # older than each of the host's
 FAR_BEHIND = 40
 WRONG_CLOCK_S = 180
 
@@ -58,6 +59,8 @@ class Member:
             while length := re.search(rb"(?i)content-length: (\d+)", await reader.readuntil(b"\r\n\r\n")):
                 request = json.loads(await reader.readexactly(int(length[1])))
                 result = self.list_peers() if request["method"] == "net_info" else self.describe()
+                if request["method"] == "abci_info":
+                    result = {"response": {"version": VERSION} if self.recorder.history.group_tells_versions else {}}
                 body = json.dumps({"jsonrpc": "2.0", "id": request["id"], "result": result})
                 date = email.utils.formatdate(EPOCH_S + now() + (WRONG_CLOCK_S if self.ailment == "has a wrong clock" else 0), usegmt=True)
                 if self.ailment != "hangs":
@@ -93,6 +96,7 @@ async def start_members(kind: str, network: Network, recorder: Recorder) -> tupl
     if network.chain.has_sentry:
         validator, members[0].sentries = MEMBERS[0], members[1:]
     recorder.history.group_sentries = tuple(number for number in MEMBERS if number != validator)
+    recorder.history.group_tells_versions = kind == "tells versions"
     recorder.history.group_keep = min(KEEPS[kind], len(recorder.history.group_sentries))
     return members, ["--group-members", ",".join(map(format_url, (network.own_number, *MEMBERS))), "--group-validators", format_url(validator),
                      "--group-keep", str(recorder.history.group_keep)]

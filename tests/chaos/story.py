@@ -28,7 +28,7 @@ HOST_DIMENSIONS: dict[str, dict[str, int]] = {
     "room": {"plenty": 8, "little": 1, "very little": 1},
     "agent_dir": {"own disk": 3, "main disk": 1},
     "node_user": {"root": 3, "its own": 1},
-    "group": {"none": 1, "keeps one": 0, "keeps two": 0},  # only draw_group_story() has one
+    "group": {"none": 1, "keeps one": 0, "keeps two": 0, "tells versions": 0},  # only the stories of groups have one
     "pager": {"none": 1, "a command": 0},  # only calm stories have one, and it must stay silent
     # Only FURTHER_DIMENSIONS gives these a weight.
     "sidecar": {"no": 1},
@@ -189,6 +189,22 @@ def draw_group_story(seed: int) -> Story:
     return move_to_sentry(story) if seed % 3 == 0 else story
 
 
+def draw_order_story(seed: int) -> Story:
+    """Draws a patch for a member of a group. Meanwhile nothing happens, or a member returns with its old version, or the own node dies,
+    or the other sentry loses its validator."""
+    chance, general = random.Random(f"{seed} order"), draw_general_story(seed)
+    accidents: list[dict[str, Any]] = [{"do": "do nothing"},
+                                       {"do": "afflict a member", "member": 1, "ailment": "is down", "seconds": chance.choice((20, 60))},
+                                       {"do": "kill the node"},
+                                       {"do": "afflict a member", "member": 1, "ailment": "is not connected", "seconds": chance.choice((200, 400, 600))}]
+    steps = [{"do": "install", "after": "time", "wait": chance.choice((60, 120, 180)), "options": "--expected 1m", "in_place": False, "twice": False,
+              "version": {"behaviour": "good"}},
+             accidents[seed % 4] | {"after": "time", "wait": chance.choice((30, 60))},
+             {"do": "do nothing", "after": "time", "wait": 1300}]
+    story = Story({name: general.complete_host()[name] for name in ("chain", "driver")} | {"group": "tells versions"}, steps)
+    return move_to_sentry(story) if seed % 4 == 3 or seed % 8 > 4 else story
+
+
 def draw_spare_story(seed: int) -> Story:
     """Draws a spare that takes over on a host with chain.others, and what happens meanwhile. Only on Cosmos does it sign in a maintenance."""
     chance, general = random.Random(f"{seed} spare"), draw_general_story(seed)
@@ -231,6 +247,7 @@ SUBJECTS: dict[range, Callable[[int], Story]] = {
     range(2401, 2501): draw_spare_story,
     range(2501, 2601): draw_restart_story,
     range(2601, 3001): draw_further_story,
+    range(3301, 3341): draw_order_story,
 }
 
 

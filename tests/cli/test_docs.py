@@ -3,6 +3,7 @@
 
 Only the class FirstAgent, the README's first agent, needs a devnet. The others do not wait for time to pass.
 """
+import contextlib
 import functools
 import glob
 import json
@@ -91,10 +92,19 @@ class Help(unittest.TestCase):
         return re.findall(r"(?m)^  ([a-z][a-z-]*) ", read_help(*family or ("--help", "--all")))
 
     def test_the_overview_fits_a_screen_and_names_every_command(self):
-        lines = read_help().splitlines()
+        screen, terminal = os.openpty()
+        subprocess.run([STAGGER, "--help"], stdout=terminal, check=True)
+        os.close(terminal)
+        lines = []
+        with open(screen, encoding="utf-8") as shown, contextlib.suppress(OSError):  # a closed terminal ends with EIO
+            while line := shown.readline():
+                lines.append(line.rstrip())
         self.assertLess(len(lines), 24)
         self.assertLessEqual(max(map(len, lines)), 80)
-        self.assertEqual(set(self.list_commands()) - set(re.findall(r"[a-z-]+", read_help())), {"update-genesis", "rollback-genesis"})
+        self.assertEqual(set(self.list_commands()) - set(re.findall(r"[a-z-]+", " ".join(lines))), {"update-genesis", "rollback-genesis"})
+
+    def test_a_pipe_gets_the_whole_list(self):
+        self.assertEqual(read_help(), read_help("--help", "--all"))
 
     def test_every_command_has_examples_whose_options_it_lists(self):
         for name in self.list_commands():

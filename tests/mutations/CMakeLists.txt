@@ -34,7 +34,7 @@ function(stagger_broken_core)
         target_include_directories(${part} BEFORE PRIVATE "${broken}")
         stagger_compiled(${part} "PkgConfig::LIBCRYPTO" -DNDEBUG -Wno-unused)
     endforeach()
-    add_library(broken_node OBJECT variant.c ${node_sources})
+    add_library(broken_node OBJECT ${node_sources})
     stagger_compiled(broken_node "PkgConfig::CZMQ;PkgConfig::JANSSON" -O0 -Wno-unused -D_GNU_SOURCE=) # variant.h comes before a file's own
 endfunction()
 
@@ -60,7 +60,7 @@ stagger_script(test_broken_units run 300)
 
 if(TARGET chaos_puppet) # the program's own main(), with the broken files in place of the library's
     add_executable(broken_stagger $<TARGET_OBJECTS:stagger>)
-    target_link_libraries(broken_stagger PRIVATE broken_node stagger_node stagger_sim)
+    target_link_libraries(broken_stagger PRIVATE broken_node broken_core stagger_node stagger_sim)
     add_dependencies(broken_stagger stagger)
     stagger_script(chaos_broken long 1800)
 endif()

@@ -105,77 +105,26 @@ STAND_IN(uint64_t, chain_compare, struct chain *chain, chain_compared *done, voi
 
 /* --- our node as its runtime sees it --- */
 
-STAND_IN(bool, runtime_has_backup, const struct runtime *runtime)
-{
-    (void)runtime;
-    return true;
-}
+#define RUNTIME_ANSWERS(type, name, answer)                                                        \
+    STAND_IN(type, name, const struct runtime *runtime)                                            \
+    {                                                                                              \
+        (void)runtime;                                                                             \
+        return answer;                                                                             \
+    }
 
-STAND_IN(bool, runtime_leads_back, const struct runtime *runtime)
-{
-    (void)runtime;
-    return *night.target != '\0';
-}
-
-STAND_IN(const char *, runtime_previous, const struct runtime *runtime)
-{
-    (void)runtime;
-    return "";
-}
-
-STAND_IN(enum runtime_health, runtime_health, const struct runtime *runtime)
-{
-    (void)runtime;
-    return night.chain.node.up ? RUNTIME_UP : RUNTIME_DOWN;
-}
-
-STAND_IN(const struct runtime_driver *, runtime_traits, const struct runtime *runtime)
-{
-    (void)runtime;
-    return runtime_driver(settings);
-}
-
-STAND_IN(const char *, runtime_name, const struct runtime *runtime)
-{
-    (void)runtime;
-    return "systemd";
-}
-
-STAND_IN(const char *, runtime_installed, const struct runtime *runtime)
-{
-    (void)runtime;
-    return night.installed;
-}
-
-STAND_IN(const char *, runtime_version, const struct runtime *runtime)
-{
-    (void)runtime;
-    return night.installed;
-}
-
-STAND_IN(const char *, runtime_target, const struct runtime *runtime)
-{
-    (void)runtime;
-    return night.target;
-}
-
-STAND_IN(uint64_t, runtime_falls, const struct runtime *runtime)
-{
-    (void)runtime;
-    return 0;
-}
-
-STAND_IN(bool, runtime_has_exited, const struct runtime *runtime)
-{
-    (void)runtime;
-    return false;
-}
-
-STAND_IN(bool, runtime_sees_node, const struct runtime *runtime)
-{
-    (void)runtime;
-    return night.chain.node.up || night.process_runs;
-}
+RUNTIME_ANSWERS(bool, runtime_has_backup, true)
+RUNTIME_ANSWERS(bool, runtime_leads_back, *night.target != '\0')
+RUNTIME_ANSWERS(const char *, runtime_previous, "")
+RUNTIME_ANSWERS(enum runtime_health, runtime_health,
+                night.chain.node.up ? RUNTIME_UP : RUNTIME_DOWN)
+RUNTIME_ANSWERS(const struct runtime_driver *, runtime_traits, runtime_driver(settings))
+RUNTIME_ANSWERS(const char *, runtime_name, "systemd")
+RUNTIME_ANSWERS(const char *, runtime_installed, night.installed)
+RUNTIME_ANSWERS(const char *, runtime_version, night.installed)
+RUNTIME_ANSWERS(const char *, runtime_target, night.target)
+RUNTIME_ANSWERS(uint64_t, runtime_falls, 0)
+RUNTIME_ANSWERS(bool, runtime_has_exited, false)
+RUNTIME_ANSWERS(bool, runtime_sees_node, night.chain.node.up || night.process_runs)
 
 STAND_IN(const char *, services_find_obstacle, const struct services *services)
 {

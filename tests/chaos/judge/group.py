@@ -10,7 +10,7 @@ SLOT_S, WINDOW_S, TRIAL_S = 180, 60, 300
 ROTATION_S = 3 * SLOT_S
 NOTICED_S = 3  # between a look and the signal to the node
 # After how long an ailment shows. A member that is stuck is still in sync until the chain has made three more blocks.
-SHOWS_AFTER_S = {"is stuck": 5 * BLOCK_S, "hangs": 5}
+SHOWS_AFTER_S = {"is stuck": 5 * BLOCK_S, "hangs": 5, "is not connected": 15}
 SETTLED_S = 30  # a node that has run for less might not have been in sync yet
 NOT_BY_STAGGER = (Event.NODE_STOPPED_BY_HAND, Event.NODE_KILLED, Event.HOST_CRASHED)
 
@@ -37,7 +37,8 @@ def was_steady(history: History, member: int, at: float) -> bool:
     for ailment in history.ailments:
         shows_at = ailment.since + SHOWS_AFTER_S.get(ailment.kind, 0)
         is_hidden = ailment.kind == "is stuck" and len(history.find_blocks(ailment.since, min(at, ailment.until) - NOTICED_S)) < 4
-        if ailment.member == member and ailment.kind not in ("has a wrong clock", "is not connected") and not is_hidden and \
+        is_hidden |= ailment.kind == "is not connected" and not history.group_tells_versions  # a new agent has never seen the link
+        if ailment.member == member and ailment.kind != "has a wrong clock" and not is_hidden and \
                 shows_at + NOTICED_S <= min(at, ailment.until) and ailment.until > at - TRIAL_S + NOTICED_S:
             return False
     return True
@@ -73,5 +74,17 @@ def list_broken_promises(history: History) -> Iterator[tuple[float, str, str]]:
             yield at, "stopped a healthy node outside of its window", f"{(EPOCH_S + at) % ROTATION_S:.0f} s into the rotation"
 
 
+def list_versions_out_of_order(history: History) -> Iterator[tuple[float, str, str]]:
+    """Yields each start of a version that should have been held back for what has happened since its latest request."""
+    for before, run in zip(history.runs, history.runs[1:]) if history.group_tells_versions else []:
+        requests = [command.at for command in history.commands if command.target == run.version.name and command.at < run.at]
+        if run.version.name == before.version.name or not requests:
+            continue
+        if any(one.kind == "is down" and requests[-1] < one.since < run.at for one in history.ailments):
+            yield run.at, "installed a version after a member had returned with its old one", ""
+        elif history.count_events(requests[-1], run.at, Event.NODE_KILLED) and not before.serves_at < before.asked_to_stop_at < FOREVER:
+            yield run.at, "gave a node that had died the version that was asked for before", ""
+
+
 def check_group_keeps(history: History) -> Violations:
-    return (Violation(*broken) for broken in list_broken_promises(history))
+    return (Violation(*broken) for broken in (*list_broken_promises(history), *list_versions_out_of_order(history)))
