@@ -20,8 +20,10 @@ static void say(struct agent *agent, const struct coord_say *what)
         return;
     }
     bool gives_up = what->line == SAY_STALLED || what->line == SAY_MUTE;
-    if (gives_up && (verdict == VERDICT_WRONG_HASH || verdict == VERDICT_SIGNS_TOO_LITTLE ||
-                     verdict == VERDICT_OVER_BUDGET))
+    bool has_defect =
+        what->line == SAY_STALLED && !verdict_has_failed(verdict) && *agent->node.failure;
+    if (gives_up && (has_defect || verdict == VERDICT_WRONG_HASH ||
+                     verdict == VERDICT_SIGNS_TOO_LITTLE || verdict == VERDICT_OVER_BUDGET))
         agent_say(agent, what->level, "the new version has failed its trial: %s",
                   agent->node.failure);
     else if (what->line == SAY_REFUSED && agent_is_follower(agent))
