@@ -13,6 +13,8 @@ V1, V1BETA1 = "/cosmos.gov.v1.Query/Proposals", "/cosmos.gov.v1beta1.Query/Propo
 UPGRADE = "/cosmos.upgrade.v1beta1."
 VOTING, PASSED = 2, 3
 END_S = BASE_S + 600
+# Recorded from Celestia's keeper: see tests/data/README.md.
+CELESTIA_PENDING, CELESTIA_NONE = bytes.fromhex("0a06080a10ad990e"), b""
 
 
 def pack(type_url, value):
@@ -137,13 +139,13 @@ class Proposals(Case):
         self.assertEqual(self.listed("name", "counts"), [("expedited", False), ("slow", True)])
 
     def test_celestia_signals_its_upgrade(self):
-        self.serve(signal=field(1, field(1, 10) + field(2, 232616)))
+        self.serve(signal=CELESTIA_PENDING)
         told = self.look("--json").json["signalled"]
-        self.assertEqual((told["version"], told["height"], told["time"]), (10, 232616, format_time(BASE_S + 232616 * BLOCK_S)))
-        self.assertIn("signalled version 10, which begins after block 232616", self.look().out)
+        self.assertEqual((told["version"], told["height"], told["time"]), (10, 232621, format_time(BASE_S + 232621 * BLOCK_S)))
+        self.assertIn("signalled version 10, which begins after block 232621", self.look().out)
 
     def test_celestia_without_an_upgrade(self):
-        self.serve(signal=b"")
+        self.serve(signal=CELESTIA_NONE)
         self.assertIsNone(self.look("--json").json["signalled"])
 
     def test_pages(self):

@@ -34,7 +34,7 @@ static json_t *load_answer(const char *method, const char *version)
 
 static void saved_answers_of_each_version_are_counted(void **state)
 {
-    static const char *const versions[] = {"0.34", "0.37", "0.38", "1.0"};
+    static const char *const versions[] = {"0.34", "0.37", "0.38", "1.0", "sei"};
     (void)state;
     for (size_t i = 0; i < sizeof versions / sizeof versions[0]; i++) {
         json_t *votes_json = load_answer("consensus_state", versions[i]);
@@ -61,6 +61,62 @@ static void saved_answers_of_each_version_are_counted(void **state)
         json_decref(votes_json);
         json_decref(set_json);
     }
+}
+
+static void a_vote_of_sei_is_read(void **state)
+{
+    json_t *answer = load_answer("consensus_state", "sei");
+    struct reply_consensus votes;
+    struct fault fault;
+    (void)state;
+    assert_true(reply_consensus(json_object_get(answer, "result"), &votes, &fault));
+    const struct reply_vote *vote = &votes.current.prevotes[3];
+    assert_memory_equal(vote->voter, "\x8E\x69\x52\x93\x22\xB7", REPLY_FINGERPRINT_SIZE);
+    assert_memory_equal(vote->block, "\xC8\xE8\x3B\x8B\x23\xCF", REPLY_FINGERPRINT_SIZE);
+    reply_consensus_destroy(&votes);
+    json_decref(answer);
+}
+
+static json_t *load_peer_ids(const char *version)
+{
+    json_t *answer = load_answer("net_info", version);
+    json_t *ids = reply_list_peer_ids(json_object_get(answer, "result"));
+    assert_non_null(ids);
+    json_decref(answer);
+    return ids;
+}
+
+/* Both answers have all four other nodes in `peers` and `n_peers`, dead or not. */
+static void only_connected_peers_of_sei_count(void **state)
+{
+    json_t *one = load_peer_ids("sei"), *none = load_peer_ids("sei-alone");
+    (void)state;
+    assert_int_equal(json_array_size(one), 1);
+    assert_string_equal(json_string_value(json_array_get(one, 0)),
+                        "46a8fe9bd6b998a5660c845f94a08d3eb9271c6d");
+    assert_int_equal(json_array_size(none), 0);
+    json_decref(one);
+    json_decref(none);
+}
+
+static void the_status_and_version_of_sei_are_read(void **state)
+{
+    json_t *status_json = load_answer("status", "sei");
+    json_t *info_json = load_answer("abci_info", "sei");
+    struct reply_status status;
+    struct reply_abci_info info;
+    struct fault fault;
+    (void)state;
+    assert_true(reply_status(json_object_get(status_json, "result"), &status, &fault));
+    assert_string_equal(status.node_id, "bd28b5520527c87cad0797e5cad5d0772a8cbec7");
+    assert_int_equal(status.latest_height, 4);
+    assert_int_equal(status.voting_power, powers[0]);
+    assert_false(status.catching_up);
+    assert_true(reply_abci_info(json_object_get(info_json, "result"), &info, &fault));
+    assert_string_equal(info.version, "0.17.0");
+    assert_int_equal(info.last_height, 4);
+    json_decref(status_json);
+    json_decref(info_json);
 }
 
 /* --- made-up rounds --- */
@@ -188,19 +244,7 @@ static void an_answer_that_cannot_be_read_gives_no_sums(void **state)
     expect_refusal(json_object(), "round_state");
 }
 
-static void a_vote_of_sei_is_read(void **state)
-{
-    json_t *answer = make_answer_with_vote(json_string(
-        "Vote{index=0:0101010101010202020202020202020202020202 101/00/SIGNED_MSG_TYPE_PREVOTE(Prevote) AAAAAAAAAAAA AB @ now}"));
-    struct reply_consensus round;
-    struct fault fault;
-    (void)state;
-    assert_true(reply_consensus(answer, &round, &fault));
-    reply_consensus_destroy(&round);
-    json_decref(answer);
-}
-
-static void only_connected_peers_of_sei_count(void **state)
+static void a_peer_that_is_being_dialed_does_not_count(void **state)
 {
     json_t *answer = json_pack("{s:[{s:s}], s:[{s:s, s:s}, {s:s, s:s}]}", "peers", "node_id", "aa",
                                "peer_connections", "node_id", "aa", "state", "dialing", "node_id",
@@ -308,6 +352,8 @@ int main(void)
         cmocka_unit_test(an_answer_that_cannot_be_read_gives_no_sums),
         cmocka_unit_test(a_vote_of_sei_is_read),
         cmocka_unit_test(only_connected_peers_of_sei_count),
+        cmocka_unit_test(the_status_and_version_of_sei_are_read),
+        cmocka_unit_test(a_peer_that_is_being_dialed_does_not_count),
         cmocka_unit_test(the_report_has_names_sums_and_the_split),
         cmocka_unit_test(a_share_is_never_rounded_up_or_to_nothing),
         cmocka_unit_test(a_halt_is_told_from_a_slow_or_idle_chain),
