@@ -16,10 +16,18 @@ def ask_node(member: dict[str, Any], method: str) -> Any:
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
         with opener.open(member["url"].rstrip("/") + "/" + method, timeout=10) as answer:
-            return json.load(answer)["result"]
-    except (OSError, ValueError, KeyError) as error:
+            reply = json.load(answer)
+            return reply.get("result", reply)  # Sei answers a GET without the envelope
+    except (OSError, ValueError) as error:
         print(f"{member['url']}: {error}", file=sys.stderr)
         return {}
+
+
+def list_peer_ids(net_info: dict[str, Any]) -> list[str]:
+    """Returns the peers that are connected. In Sei's answer, `peers` has all that the node knows."""
+    if "peer_connections" in net_info:
+        return [peer["node_id"] for peer in net_info["peer_connections"] or [] if "connected" in peer["state"].split(",")]
+    return [peer["node_info"]["id"] for peer in net_info.get("peers") or []]
 
 
 def main() -> None:
@@ -36,7 +44,7 @@ def main() -> None:
         return
     node_id = ask_node(own, "status").get("node_info", {}).get("id")
     for validator in validators:
-        if any(peer["node_info"]["id"] == node_id for peer in ask_node(validator, "net_info").get("peers") or []):
+        if node_id in list_peer_ids(ask_node(validator, "net_info")):
             return
     sys.exit("no validator of the group is connected to this sentry: check its persistent_peers")
 
