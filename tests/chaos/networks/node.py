@@ -23,7 +23,7 @@ from ..host.disks import (
 from ..host.node import Node, Nodes, Panic
 from ..host.page_cache import mark_synced
 from ..machine.clock import Clock
-from ..machine.processes import Processes, is_alive
+from ..machine.processes import Processes
 from ..machine.puppets import Puppet
 from ..network import DEVNET, FOLDER
 from ..recorder import Recorder
