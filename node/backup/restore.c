@@ -258,12 +258,28 @@ static bool plan_version(struct restore_plan *plan, struct fault *fault)
 
 /* --- the whole restore --- */
 
-/* Returns whether the backup lies in this node's own home, as it does in a copy of a whole home. */
-static bool is_in_own_home(const struct restore_plan *plan)
+/* Returns whether the home above `other_data` has `name`, and this node's home lacks it or has a file
+ * of a different size there. */
+static bool differs_from_other_home(const char *home, const char *other_data, const char *name)
 {
+    char own_path[COSMOVISOR_PATH_MAX], other_path[COSMOVISOR_PATH_MAX];
+    struct stat own, other;
+    snprintf(own_path, sizeof own_path, "%.3900s/%.50s", home, name);
+    snprintf(other_path, sizeof other_path, "%.3900s/../%.50s", other_data, name);
+    return *other_data && stat(other_path, &other) == 0 &&
+           (stat(own_path, &own) != 0 || (S_ISREG(other.st_mode) && own.st_size != other.st_size));
+}
+
+/* Returns whether the backup has come with a copy of a whole home: it lies in this node's own, and
+ * neither the genesis nor the contracts tell that from the original. */
+static bool is_in_copied_home(const struct restore_plan *plan, const struct mark *mark)
+{
+    const char *home = plan->backup->tree.home;
     char parent[COSMOVISOR_PATH_MAX];
     snprintf(parent, sizeof parent, "%.4000s/..", plan->source);
-    return disk_same(parent, plan->backup->tree.home);
+    return disk_same(parent, home) &&
+           !differs_from_other_home(home, mark->data, "config/genesis.json") &&
+           !differs_from_other_home(home, mark->data, "wasm");
 }
 
 /* Sets plan->source to the requested backup, checks that this node can restore it, and records the
@@ -287,7 +303,7 @@ static bool select_backup(struct restore_plan *plan, struct fault *fault)
         return false;
     plan->is_marked = marked_read(AT_FDCWD, plan->source, &mark);
     plan->is_foreign = backup_belongs_to_other_node(backup, AT_FDCWD, plan->source);
-    if (plan->is_foreign && !request->is_forced && !is_in_own_home(plan))
+    if (plan->is_foreign && !request->is_forced && !is_in_copied_home(plan, &mark))
         return fault_set(fault,
                          "%s is a backup of a different node, whose data are %.150s; --force "
                          "restores it all the same",
