@@ -58,7 +58,7 @@ class Proposals(unittest.TestCase):
     def told(self):
         return [line for line in self.messages.read_text().splitlines() if line.startswith("proposal ")]
 
-    def test_one_message_and_no_download_during_the_vote(self):
+    def test_one_message_each_and_no_download_during_the_vote(self):
         height = self.net.height(1) + 9000
         self.vote(1, "submit", "v8", height)
         self.vote(2, "submit", "v9", height)
@@ -68,12 +68,12 @@ class Proposals(unittest.TestCase):
         self.assertGreater(ahead_s, 0.9 * 9000 * BLOCK_S)
         self.assertRegex(self.agent.command("status")[1], rf"note +proposal 2 is being voted on until .*upgrade v9 at height {height}, about ")
         self.assertNotIn("proposal", status["headline"])
-        poll(self.told, "the message comes")
+        poll(lambda: len(self.told()) > 1, "each proposal has its message")
         self.agent.kill()
         self.vote(1, "submit", "v10", height + 1)
         self.agent.start()
-        poll(lambda: len(self.told()) > 1, "the next proposal's message comes")
-        self.assertEqual([line.split()[1:4] for line in self.told()], [["info", "proposal", "2"], ["info", "proposal", "3"]])
+        poll(lambda: len(self.told()) > 2, "the next proposal's message comes")
+        self.assertEqual([line.split()[1:4] for line in self.told()], [["info", "proposal", number] for number in "213"])
         self.assertEqual(self.server.asked, [])
 
     def test_a_withdrawn_build_is_replaced_before_the_height(self):

@@ -38,8 +38,9 @@ VALUES = {
     "runs": "2", "vary": "block-time=7s --runs 1", "shard": "1/2", "strategy": "omniscient", "compare": "", "open": "5m", "until": "20s", "from": "1010", "to": "1020",
     "scenario": "lost.scn", "genesis": "fewer.csv", "network": "sei", "validators": "8", "replay": "other.json", "merge": "rows.json",
 }
-# These say where a result comes from or goes, or how it is computed, and are tested with that.
-NOT_OF_THE_RESULT = {"node", "mpi", "jobs", "save", "json", "csv", "shrink", "trace", "digest", "html", "quiet", "list-faults", "list-scenarios", "help"}
+# These say where a result comes from or goes, or how it is computed or summed up, and are tested with that.
+NOT_OF_THE_RESULT = {"node", "mpi", "jobs", "save", "json", "csv", "shrink", "trace", "digest", "html", "quiet", "list-faults", "list-scenarios", "help",
+                     "name", "long"}
 # These work in a run, but show only if something else happens in it.
 CONDITIONAL = {"guard": "a pause that would leave too few", "freeze": "validators that are overdue"}
 # Without agents, random faults matter only if a host crashes, which most seeds do not draw.
@@ -56,8 +57,9 @@ def read_figures(done: subprocess.CompletedProcess[str]) -> list[dict[str, objec
 
 
 def drop_traces(rows: list[dict[str, object]]) -> list[dict[str, object]]:
-    """Returns the rows without what an idle option can change: a trace begins with the charter, and an idle fault is an event too."""
-    return [row | {"trace_sha256": "", "events": 0} for row in rows]
+    """Returns the rows without what an idle option can change: a trace begins with the charter, and an idle fault is an event too.
+    The needed power estimates a different run, in which people do work by hand."""
+    return [row | {"trace_sha256": "", "events": 0, "unattended_needed": 0} for row in rows]
 
 
 def setUpModule() -> None:
