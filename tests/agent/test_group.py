@@ -154,7 +154,7 @@ class Sentries(Case):
         self.await_group(agent, 3)
         self.net.node("kill", 5)
         self.await_group(agent, 2)
-        self.expect(agent, 1, f"waits for the group's member {self.net.urls[5]}, which is down", "ok-to-stop")
+        self.expect(agent, 1, f"waits for the group's member sentry-5 ({self.net.urls[5]}), which is down", "ok-to-stop")
         self.expect(agent, 2, "--force does not overrule the group", "pause", "--force", "--reason", "now")
         request = urllib.request.Request(f"http://127.0.0.1:{port}/v1/pre-reboot", b'{"client_params": {"id": "a", "group": "b"}}',
                                          {"fleet-lock-protocol": "true"})
@@ -162,7 +162,7 @@ class Sentries(Case):
             urllib.request.urlopen(request, timeout=60)
         self.assertEqual(refusal.exception.code, 409)
         self.assertEqual(self.let_slots_pass(agent, "group-keep", 3)["group"]["waits_for"], self.net.urls[5])
-        self.expect(agent, 0, f"waits for the group's member {self.net.urls[5]}", "status")
+        self.expect(agent, 0, f"waits for the group's member sentry-5 ({self.net.urls[5]})", "status")
         self.net.node("start", 5)
         agent.until(lambda status: status["state"] == "OFFLINE" and status["runtime"]["step"] == "none", "the host can reboot")
         self.assertEqual((self.net.pid(4), json.load(urllib.request.urlopen(request, timeout=60))), (0, {}))
@@ -184,7 +184,7 @@ class Sentries(Case):
         self.expect(agent, 0, "", "reboot")
         self.assertIn("is behind the chain", self.await_code(agent, "group-keep")["why"]["sentence"])
         faults["lag"] = 0
-        self.assertIn(f"the validator {validator.here} is not connected", self.let_slots_pass(agent, "group-link", 3)["why"]["sentence"])
+        self.assertIn(f"the validator validator-0 ({validator.here}) is not connected", self.let_slots_pass(agent, "group-link", 3)["why"]["sentence"])
         faults["is_cut"] = False
         self.await_done(agent)
 
