@@ -18,6 +18,7 @@ add_library(stagger_coord STATIC
     member.c
     open.c
     owner.c
+    preview.c
     reopen.c
     request.c
     era.c
