@@ -50,6 +50,7 @@ add_library(stagger_node STATIC
     agent/blocks.c
     agent/chain.c
     agent/control.c
+    agent/dry_run.c
     agent/forget.c
     agent/host.c
     agent/key.c
@@ -74,6 +75,7 @@ add_library(stagger_node STATIC
     agent/status_explain.c
     agent/status_open.c
     agent/step.c
+    agent/undo.c
     agent/wait.c
     agent/web.c
     backup/backup.c
@@ -165,8 +167,12 @@ add_library(stagger_node STATIC
     command/chain_proposals.c
     command/chain_status.c
     command/chain_validators.c
+    command/check.c
+    command/check_config.c
+    command/check_report.c
     command/commands.c
     command/control.c
+    command/dry_run.c
     command/explain.c
     command/genesis.c
     command/genesis_check.c
@@ -316,6 +322,7 @@ add_library(stagger_node STATIC
     guard/trial_file.c
     guard/running.c
     guard/version_name.c
+    guard/way_back.c
     guard/witness.c
     home/binary_check.c
     home/config_edit.c
@@ -367,6 +374,7 @@ add_library(stagger_node STATIC
     rpc/rpc.c
     rpc/sieve.c
     rpc/url.c
+    runtime/describe.c
     runtime/early_backup.c
     runtime/hook_check.c
     runtime/hook_sudo.c
@@ -452,6 +460,7 @@ add_library(stagger_node STATIC
     history/history.c
     history/parse.c
     notify/alerts.c
+    notify/brief.c
     web/page_state.c
     notify/sender.c
     control/control.c
@@ -532,6 +541,7 @@ if(STAGGER_PORTABLE)
     target_link_options(stagger PRIVATE "LINKER:-Map=${PROJECT_BINARY_DIR}/stagger.map") # tests/package/test_sbom.py reads it
 endif()
 add_dependencies(stagger stagger_commit)
+set_property(SOURCE command/check_report.c APPEND PROPERTY COMPILE_DEFINITIONS "STAGGER_VERSION=\"${PROJECT_VERSION}\"")
 target_compile_definitions(stagger PRIVATE "STAGGER_VERSION=\"${PROJECT_VERSION}\"" "STAGGER_PORTABLE=$<BOOL:${STAGGER_PORTABLE}>")
 target_link_libraries(stagger PRIVATE stagger_node stagger_sim)
 set_target_properties(stagger PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")

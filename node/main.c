@@ -1,7 +1,6 @@
 /* The command table: the one file that sees both shells, node/ and sim/. */
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "node/base/json_value.h"
 #include "node/command/commands.h"
@@ -39,11 +38,14 @@ static const struct row {
      .command = &command_setup},
     {"run", "run the agent, next to one validator's node", .run = command_run},
     {"status", "what is wrong, what to type, and what the agent is doing", .run = command_status},
+    {"check", "go through this host once: settings, node, key, backup, alerts",
+     .command = &command_check},
     {"ok-to-stop", "check whether a turn could start now", .command = &command_ok_to_stop},
     {"pause", "take this validator out of the set for maintenance", .command = &command_pause},
     {"unpause", "end the maintenance and return the validator to the set",
      .command = &command_unpause},
     {"reboot", "restart the node (not the host) when its turn comes", .command = &command_reboot},
+    {"rollback", "undo the latest patch", .command = &command_rollback},
     {"host", "pause all agents of this host, reboot it, and let them return",
      .command = &command_host},
     {"cancel", "cancel a restart, or a pause that is waiting for its turn",
@@ -78,8 +80,7 @@ static const struct row {
     {"devnet", "run a whole network on this machine", .run_as_caller = devnet_main},
     {"demo", "watch a network install a new version, one node after another",
      .run_as_caller = demo_main},
-    {"--help", "show this list; on a terminal an overview, unless --all follows",
-     .run_as_caller = command_help},
+    {"--help", "show an overview; with --all, this list", .run_as_caller = command_help},
     {"--version", "the version and its commit; --json adds the libraries",
      .run_as_caller = command_version},
 };
@@ -97,16 +98,18 @@ static const char overview[] =
     "usage: stagger COMMAND [OPTIONS]\n"
     "\n"
     "Every day:\n"
-    "  setup    install on this host    sudo stagger setup\n"
-    "  status   check node and agent    stagger status\n"
-    "  reboot   patch, in its turn      stagger reboot --to v2 --file ./noded\n"
-    "  cancel   undo a patch on trial   stagger cancel --restore\n"
-    "  upgrade  prepare for a halt      stagger upgrade prepare --file ./noded\n"
-    "  pause    begin a maintenance     stagger pause --reason 'a new disk' --wait\n"
-    "  unpause  end it                  stagger unpause --wait\n"
+    "  setup     install on this host   sudo stagger setup\n"
+    "  check     go through the host    stagger check\n"
+    "  status    see what happens now   stagger status\n"
+    "  reboot    patch, in its turn     stagger reboot --to v2 --file ./noded\n"
+    "  rollback  undo that patch        stagger rollback\n"
+    "  upgrade   prepare for a halt     stagger upgrade prepare --name v3 --file ./v3\n"
+    "  pause     begin a maintenance    stagger pause --reason 'a new disk' --wait\n"
+    "  unpause   end it                 stagger unpause --wait\n"
+    "With --dry-run, reboot, rollback, upgrade prepare and pause only list the steps.\n"
     "\n"
     "To look:     explain, watch, chain, turns, replay\n"
-    "Turns:       hold, unhold, unfreeze, wait, ok-to-stop, host\n"
+    "Turns:       cancel, hold, unhold, unfreeze, wait, ok-to-stop, host\n"
     "The agent:   run, notify, gossip-key, forget\n"
     "Data, keys:  backup, signing-state, keys\n"
     "KIRA, DCL:   tx, genesis\n"
@@ -115,10 +118,9 @@ static const char overview[] =
     "`stagger COMMAND --help` shows examples and options.\n"
     "`stagger --help --all` describes every command; see also `stagger --version`.";
 
-/* Only a terminal gets the overview, because programs find the commands in the whole list. */
 static int command_help(int argc, char **argv)
 {
-    if (isatty(STDOUT_FILENO) && (argc < 2 || strcmp(argv[1], "--all") != 0)) {
+    if (argc < 2 || strcmp(argv[1], "--all") != 0) {
         puts(overview);
         return written();
     }

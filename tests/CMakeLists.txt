@@ -3,7 +3,7 @@
 #     stagger_test(NAME SOURCES test_view.c oracle.c LIBS stagger_coord [LABEL unit] [TIMEOUT 300])
 #     stagger_fuzz(NAME SOURCES fuzz_genesis.c LIBS stagger_proto)
 #     stagger_bench(NAME SOURCES speed.c LIBS stagger_sim)
-#     stagger_pytest(NAME LABEL TIMEOUT test_docs.py [EXCEPT FirstAgent] [TOOLS feed_tool] [ON_CLOCK])
+#     stagger_pytest(NAME LABEL TIMEOUT test_docs.py [EXCEPT Scripts] [TOOLS feed_tool] [ON_CLOCK])
 #     stagger_script(NAME LABEL TIMEOUT [TOOLS feed_tool] [ON_CLOCK])
 #
 # A test finds the tree in the macro STAGGER_SOURCE_DIR and in its environment, beside STAGGER, the

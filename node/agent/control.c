@@ -7,6 +7,7 @@
 #include "node/base/json_value.h"
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/upgrade.h"
+#include "node/backup/backup_run.h"
 
 /* NULL: the client waits, or the operator's command answers it. */
 static json_t *answer(struct agent *agent, struct control_client *client,
@@ -34,6 +35,8 @@ static json_t *answer(struct agent *agent, struct control_client *client,
     case ASK_AGREE:
         return agreed_take_plan(agent, request->target, (uint64_t)request->height,
                                 request->stays_down, request->check);
+    case ASK_PREPARE:
+        return agent_begin_dry_run(agent, client, request);
     case ASK_SIGNING_STATE:
         return agent_choose_signing_state(agent, request->choice);
     default:
@@ -85,6 +88,8 @@ void agent_control_stop(struct agent *agent)
     if (!agent->desk)
         return;
     agent_wait_end(agent);
+    backup_run_stop(&agent->desk->measuring);
+    backup_run_await_stopped();
     control_destroy(&agent->desk->control);
     free(agent->desk);
     agent->desk = NULL;

@@ -37,6 +37,8 @@ enum agent_question {
     ASK_UPGRADE,
     ASK_SIGNING_STATE,
     ASK_AGREE,
+    ASK_ROLLBACK,
+    ASK_PREPARE, /* only as a dry run */
 };
 
 /* What somebody waits for. */
@@ -67,6 +69,9 @@ struct agent_request {
     enum signing_choice choice;
     int64_t height; /* of an agreed upgrade, whose name is `target` */
     bool stays_down, check;
+    bool dry_run;
+    bool brings_file;    /* in a dry run: the target's binary would be put in place first */
+    bool takes_way_back; /* it undoes a patch after its trial */
 };
 
 extern const char *const agent_upgrade_words[]; /* for upgrade_command() */
@@ -105,6 +110,7 @@ struct agent_desk {
     bool check_open;
     bool check_own; /* for the agent itself */
     struct agent_request reboot;
+    struct backup_run *measuring; /* the room, for a dry run */
 };
 
 /* --- control.c --- */
@@ -163,6 +169,29 @@ void agent_operator(struct agent *agent, struct control_client *client,
  * agent that speaks for the operator, and what stands against the reboot goes to the log. */
 json_t *agent_order(struct agent *agent, struct control_client *client,
                     const struct agent_request *request);
+
+/* Takes the place for the one request that is being checked. Returns a JSON refusal if it is taken. */
+json_t *agent_open_check(struct agent *agent, struct control_client *client,
+                         const struct agent_request *request);
+/* Returns whether the request would install the version that ran before the one on trial. */
+bool agent_names_previous_version(const struct agent *agent, const struct agent_request *request);
+/* Returns the answer to a reboot that a rollback covers, or NULL. */
+json_t *agent_answer_if_covered(const struct agent *agent, const struct agent_request *request);
+
+/* --- undo.c --- */
+
+/* Changes a `rollback` into the request that carries it out. Returns NULL then, or else its answer. */
+json_t *undo_resolve_request(const struct agent *agent, struct agent_request *request);
+/* Returns the name of the backup that this request would restore, or "". */
+const char *undo_get_backup_name(const struct agent *agent, const struct agent_request *request);
+/* Returns what it would cost, as a JSON array of sentences. */
+json_t *undo_list_losses(const struct agent *agent, const struct agent_request *request);
+
+/* --- dry_run.c --- */
+
+/* Returns the answer, or NULL if it answers the client itself. */
+json_t *agent_begin_dry_run(struct agent *agent, struct control_client *client,
+                            const struct agent_request *typed);
 
 /* --- forget.c --- */
 

@@ -46,12 +46,13 @@ static void keep_boot(struct agent *agent, bool until_boot)
 /* Returns whether an earlier request covers this one, which a timer might have made. */
 static bool is_covered(const struct agent *agent, enum owner_routine routine)
 {
-    const struct owner_sight sight = {.runs = agent->guard.progress.answers,
-                                      .is_in_maintenance = agent_is_in_maintenance(agent),
-                                      .ends_with_boot = *agent->turn.until_boot != '\0',
-                                      .is_return_queued =
-                                          agent->guard.trial.record.wants_return &&
-                                          agent->core.memory.errand == ERRAND_REBOOT};
+    const struct owner_sight sight = {
+        .runs = agent->guard.progress.answers,
+        .is_in_maintenance = agent_is_in_maintenance(agent),
+        .ends_with_boot = *agent->turn.until_boot != '\0',
+        .is_return_queued =
+            guard_is_way_back_queued(agent) ||
+            (agent->guard.trial.record.wants_return && agent->core.memory.errand == ERRAND_REBOOT)};
     return owner_covers_routine(&sight, routine);
 }
 
@@ -168,7 +169,14 @@ static void answer(struct agent *agent, struct control_client *client,
 static json_t *obey_reboot(struct agent *agent, const struct agent_request *request, bool is_return)
 {
     struct trial_record *record = &agent->guard.trial.record;
-    if (record->is_waived != request->no_budget || record->wants_return != is_return) {
+    enum way_back_stage way = record->way_back.stage;
+    if (request->takes_way_back)
+        way = WAY_BACK_TAKEN;
+    else if (way == WAY_BACK_TAKEN && *request->target && !is_return)
+        way = WAY_BACK_OPEN;
+    if (record->is_waived != request->no_budget || record->wants_return != is_return ||
+        record->way_back.stage != way) {
+        record->way_back.stage = way;
         record->is_waived = request->no_budget;
         record->wants_return = is_return;
         guard_save_trial(agent);
@@ -176,26 +184,43 @@ static json_t *obey_reboot(struct agent *agent, const struct agent_request *requ
     return obey(agent, request, REASON_NONE);
 }
 
-/* A version is on trial. Its predecessor returns with its data: at once while the turn lasts, afterwards in one of its own. */
-static json_t *aim_instead(struct agent *agent, const struct agent_request *request)
+static bool is_previous_version(const struct agent *agent, const char *target)
 {
-    const struct coord_memory *m = &agent->core.memory;
-    bool lasts = m->trial && !coord_between_turns(m->state) && !coord_in_maintenance(m);
-    bool names_previous =
-        *request->target && strcmp(request->target, runtime_previous(agent->runtime)) == 0;
-    struct agent_request back = *request;
-    struct fault fault;
-    back.question = ASK_CANCEL;
-    if (m->step == STEP_RESTORE && (names_previous || !*request->target))
+    return agent->node.facts.trial && *target &&
+           strcmp(target, runtime_previous(agent->runtime)) == 0;
+}
+
+bool agent_names_previous_version(const struct agent *agent, const struct agent_request *request)
+{
+    return is_previous_version(agent, request->target) &&
+           !runtime_is_installed(agent->runtime, request->target);
+}
+
+json_t *agent_answer_if_covered(const struct agent *agent, const struct agent_request *request)
+{
+    if (request->question != ASK_REBOOT)
+        return NULL;
+    if (agent->node.facts.trial && agent->core.memory.step == STEP_RESTORE &&
+        (is_previous_version(agent, request->target) || !*request->target))
         return json_pack("{s:b, s:s}", "ok", 1, "text",
                          "the previous version is being restored, which restarts the node");
     if (is_covered(agent, ROUTINE_RESTART) && !*request->target && !request->restore)
         return json_pack("{s:b, s:s}", "ok", 1, "text",
                          "the previous version returns in the next turn, which restarts the node");
-    if (lasts && names_previous)
+    return NULL;
+}
+
+/* A version is on trial. Its predecessor returns with its data: at once while the turn lasts, afterwards in one of its own. */
+static json_t *aim_instead(struct agent *agent, const struct agent_request *request)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    bool lasts = m->trial && !coord_between_turns(m->state) && !coord_in_maintenance(m);
+    struct agent_request back = *request;
+    struct fault fault;
+    back.question = ASK_CANCEL;
+    if (lasts && is_previous_version(agent, request->target))
         return obey(agent, &back, agent_rehearse(agent, COMMAND_CANCEL));
-    bool is_return = request->restore ||
-                     (names_previous && !runtime_is_installed(agent->runtime, request->target));
+    bool is_return = request->restore || agent_names_previous_version(agent, request);
     return runtime_aim_instead(agent->runtime, request->target, &fault)
                ? obey_reboot(agent, request, is_return)
                : json_refusal(COMMAND_REFUSED, "target", "%s", fault.text);
@@ -224,12 +249,14 @@ static json_t *aim_reboot(struct agent *agent, const struct agent_request *reque
     if (refusal != REASON_NONE)
         return obey(agent, request, refusal);
     json_t *late = agent_refusal(agent, request); /* a maintenance might have begun since */
+    if (!late)
+        late = agent_answer_if_covered(agent, request);
     if (late)
         return late;
     if (agent->node.facts.trial)
         return aim_instead(agent, request);
     return runtime_aim(agent->runtime, request->target, &fault)
-               ? obey_reboot(agent, request, false)
+               ? obey_reboot(agent, request, request->restore && request->takes_way_back)
                : json_refusal(COMMAND_REFUSED, "target", "%s", fault.text);
 }
 
@@ -291,9 +318,8 @@ static void on_checked(void *owner, bool ok, const char *text)
         answer(agent, client, &desk->reboot, object);
 }
 
-/* NULL: on_checked() follows, and answers. */
-static json_t *check_reboot(struct agent *agent, struct control_client *client,
-                            const struct agent_request *request)
+json_t *agent_open_check(struct agent *agent, struct control_client *client,
+                         const struct agent_request *request)
 {
     struct agent_desk *desk = agent->desk;
     if (desk->check_open)
@@ -303,6 +329,16 @@ static json_t *check_reboot(struct agent *agent, struct control_client *client,
     desk->check_own = client == NULL;
     desk->checking = client;
     desk->reboot = *request;
+    return NULL;
+}
+
+/* NULL: on_checked() follows, and answers. */
+static json_t *check_reboot(struct agent *agent, struct control_client *client,
+                            const struct agent_request *request)
+{
+    json_t *busy = agent_open_check(agent, client, request);
+    if (busy)
+        return busy;
     guard_forget_version_name(agent);
     runtime_check(agent->runtime, request->target, on_checked);
     return NULL;
@@ -364,13 +400,24 @@ static json_t *release_key(struct agent *agent, struct control_client *client,
                      : agent_order(agent, client, request);
 }
 
-void agent_operator(struct agent *agent, struct control_client *client,
-                    const struct agent_request *request)
+static json_t *carry_out(struct agent *agent, struct control_client *client,
+                         const struct agent_request *request)
 {
     if (request->question == ASK_REBOOT || request->question == ASK_PAUSE)
         agent->turn.asked_ms = zclock_mono();
-    json_t *object = agent_is_key_release(agent, request) ? release_key(agent, client, request)
-                                                          : agent_order(agent, client, request);
+    return agent_is_key_release(agent, request) ? release_key(agent, client, request)
+                                                : agent_order(agent, client, request);
+}
+
+void agent_operator(struct agent *agent, struct control_client *client,
+                    const struct agent_request *request)
+{
+    struct agent_request resolved = *request;
+    json_t *object =
+        request->question == ASK_ROLLBACK ? undo_resolve_request(agent, &resolved) : NULL;
+    if (!object)
+        object = request->dry_run ? agent_begin_dry_run(agent, client, &resolved)
+                                  : carry_out(agent, client, &resolved);
     if (object)
-        answer(agent, client, request, object);
+        answer(agent, client, &resolved, object);
 }

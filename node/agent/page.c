@@ -14,6 +14,7 @@
 #include "node/status/concern.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/upgrade.h"
+#include "node/group/group.h"
 
 #define LOG_LINES_SHOWN 12
 #define ROUGHLY_MS 10000 /* an estimate that moves by less is the same */
@@ -49,7 +50,8 @@ static json_t *make_node_json(const struct agent *agent)
 {
     const struct feed_own *own = agent->feed ? agent_get_own_node(agent) : NULL;
     const struct runtime *runtime = agent->runtime;
-    return json_pack("{s:o*, s:o*, s:o*, s:o*}", "version",
+    return json_pack("{s:o*, s:o*, s:o*, s:o*, s:o*}", "reports",
+                     make_text_or_null(agent->page->version), "version",
                      runtime ? make_text_or_null(runtime_installed(runtime)) : NULL, "work",
                      runtime ? make_text_or_null(agent->node.text) : NULL, "answers",
                      own ? json_boolean(own->answers) : NULL, "behind",
@@ -73,6 +75,20 @@ static json_t *make_own_validator_json(const struct agent *agent,
         status->place > 0 ? json_integer(status->place) : NULL, "permit", status->permit, "target",
         make_text_or_null(status->target), "reason", make_text_or_null(agent->turn.reason), "signs",
         agent->page->signs, "node", make_node_json(agent));
+}
+
+/* Returns the members of the node's group, or NULL if it has none. */
+static json_t *make_group_json(const struct agent *agent)
+{
+    json_t *group = group_build_json(agent);
+    json_t *members = json_incref(json_object_get(group, "members")), *member;
+    size_t index;
+    json_decref(group);
+    json_array_foreach(members, index, member)
+    {
+        (void)json_object_del(member, "head"); /* the list would be sent again with each block */
+    }
+    return members;
 }
 
 /* Returns the latest log lines, keyed by their number so that a patch carries only the new ones. */
@@ -232,8 +248,8 @@ static json_t *make_page_state(struct agent *agent)
     json_object_update_new(state, concerns_json(agent, all));
     free(all);
     json_object_update_new(
-        state, json_pack("{s:b, s:o, s:o, s:o*, s:o*, s:o*}", "still",
-                         status.still || agent->follow.halted, "mine",
+        state, json_pack("{s:o*, s:b, s:o, s:o, s:o*, s:o*, s:o*}", "group", make_group_json(agent),
+                         "still", status.still || agent->follow.halted, "mine",
                          make_own_validator_json(agent, &status), "said", make_log_json(agent),
                          "upgrade", make_upgrade_json(agent), "plan",
                          agent->chain ? page_build_plan_json(agent->chain) : NULL, "verdict",

@@ -100,6 +100,8 @@ enum {
     HEIGHT,
     STAYS_DOWN,
     CHECK,
+    DRY_RUN,
+    BRINGS_FILE,
     KEY_COUNT
 };
 
@@ -126,6 +128,8 @@ static const struct key keys[KEY_COUNT] = {
     [HEIGHT] = {"height", take_whole, PLACE(height), 1, INT64_MAX},
     [STAYS_DOWN] = {"stays_down", take_bool, AT(stays_down)},
     [CHECK] = {"check", take_bool, AT(check)},
+    [DRY_RUN] = {"dry_run", take_bool, AT(dry_run)},
+    [BRINGS_FILE] = {"brings_file", take_bool, AT(brings_file)},
 };
 
 /* A command of an operator's tells the core something, and who waits behind it waits for the goal. */
@@ -141,7 +145,9 @@ static const struct {
     [ASK_TURNS] = {"turns", 0, COMMAND_COUNT, GOAL_DONE},
     [ASK_EXPLAIN] = {"explain", KEY(EPOCH), COMMAND_COUNT, GOAL_DONE},
     [ASK_WAIT] = {"wait", KEY(FOR), COMMAND_COUNT, GOAL_DONE},
-    [ASK_PAUSE] = {"pause", KEY(REASON) | KEY(EXPECTED) | KEY(WAIT) | KEY(FORCE) | KEY(UNTIL_BOOT),
+    [ASK_PAUSE] = {"pause",
+                   KEY(REASON) | KEY(EXPECTED) | KEY(WAIT) | KEY(FORCE) | KEY(UNTIL_BOOT) |
+                       KEY(DRY_RUN),
                    COMMAND_PAUSE, GOAL_OUT},
     [ASK_UNPAUSE] = {"unpause", KEY(WAIT) | KEY(FORCE), COMMAND_UNPAUSE, GOAL_BACK},
     [ASK_HOLD] = {"hold", 0, COMMAND_HOLD, GOAL_DONE},
@@ -149,7 +155,7 @@ static const struct {
     [ASK_UNFREEZE] = {"unfreeze", 0, COMMAND_UNFREEZE, GOAL_DONE},
     [ASK_REBOOT] = {"reboot",
                     KEY(TO) | KEY(EXPECTED) | KEY(WAIT) | KEY(END_MAINTENANCE) | KEY(NO_BUDGET) |
-                        KEY(NOW) | KEY(FORCE),
+                        KEY(NOW) | KEY(FORCE) | KEY(DRY_RUN) | KEY(BRINGS_FILE),
                     COMMAND_REBOOT, GOAL_DONE},
     [ASK_CANCEL] = {"cancel", KEY(RESTORE), COMMAND_CANCEL, GOAL_DONE},
     [ASK_FORGET] = {"forget", 0, COMMAND_COUNT, GOAL_DONE},
@@ -157,6 +163,11 @@ static const struct {
     [ASK_SIGNING_STATE] = {"signing-state", KEY(CHOICE), COMMAND_COUNT, GOAL_DONE},
     [ASK_AGREE] = {"agree", KEY(NAME) | KEY(HEIGHT) | KEY(STAYS_DOWN) | KEY(CHECK), COMMAND_COUNT,
                    GOAL_DONE},
+    [ASK_ROLLBACK] = {"rollback",
+                      KEY(RESTORE) | KEY(EXPECTED) | KEY(WAIT) | KEY(END_MAINTENANCE) |
+                          KEY(DRY_RUN),
+                      COMMAND_COUNT, GOAL_DONE},
+    [ASK_PREPARE] = {"prepare", KEY(NAME) | KEY(HEIGHT), COMMAND_COUNT, GOAL_DONE},
 };
 
 enum coord_command agent_request_command(const struct agent_request *request)
@@ -211,7 +222,7 @@ bool agent_request_read(const json_t *object, struct agent_request *request, str
         return fault_set(fault, "choice: it is missing; expected restore or reset");
     if (request->now && (*request->target || request->end_maintenance))
         return fault_set(fault, "now: it installs nothing, and ends no maintenance");
-    if (request->question == ASK_PAUSE && !request->reason[0])
+    if (request->question == ASK_PAUSE && !request->reason[0] && !request->dry_run)
         return fault_set(fault, "reason: it is missing; say why you take the node down");
     return true;
 }

@@ -70,8 +70,7 @@ static bool does_chain_need_node(const struct agent *agent)
            3 * (pulse->live_weight - own) <= 2 * pulse->members_weight;
 }
 
-/* Returns what a restart without turn and group costs, as a JSON array of sentences. */
-static json_t *list_costs(const struct agent *agent)
+json_t *restart_list_costs(const struct agent *agent)
 {
     json_t *costs = json_array();
     const struct agent_reason group = group_explain_no_stop(agent);
@@ -133,7 +132,7 @@ static void replace_queued_reboot(struct agent *agent)
 
 json_t *restart_begin(struct agent *agent, const struct agent_request *request)
 {
-    json_t *costs = request->now ? list_costs(agent) : NULL;
+    json_t *costs = request->now ? restart_list_costs(agent) : NULL;
     agent_say(agent, LEVEL_INFO, "the operator's command: reboot%s; the node is restarted at once",
               request->now ? " --now" : "");
     restart_node(agent);

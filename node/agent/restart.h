@@ -28,4 +28,7 @@ void restart_note_step_end(struct agent *agent, bool ok, const char *text);
 /* Returns the JSON answer for a command that waits for the restart, or NULL while there is none. */
 json_t *restart_judge_outcome(const struct agent *agent);
 
+/* Returns what a restart without turn and group costs, as a JSON array of sentences. */
+json_t *restart_list_costs(const struct agent *agent);
+
 #endif

@@ -43,8 +43,9 @@
 
 struct check {
     const struct settings *settings;
-    void (*tell)(void *owner, bool is_fault, const char *line);
+    settings_check_tell *tell;
     void *owner;
+    enum check_topic topic; /* of what is being checked */
     uint32_t faults;
     struct fault fault; /* of what was asked last */
 };
@@ -54,13 +55,13 @@ static bool expect(struct check *check, bool good)
 {
     check->faults += !good;
     if (!good)
-        check->tell(check->owner, true, check->fault.text);
+        check->tell(check->owner, check->topic, true, check->fault.text);
     return good;
 }
 
 static void note(const struct check *check, const char *line)
 {
-    check->tell(check->owner, false, line);
+    check->tell(check->owner, check->topic, false, line);
 }
 
 __attribute__((format(printf, 3, 4))) static void refuse(struct check *check, enum setting setting,
@@ -187,8 +188,11 @@ static void check_owner(struct check *check, const struct signer *signer)
 static void check_self(struct check *check, bool watches, bool gossips)
 {
     struct gossip_key GOSSIP_KEY_WIPED key;
+    check->topic = TOPIC_KEY;
     struct signer *signer = watches ? NULL : open_account(check);
+    check->topic = TOPIC_RIGHTS;
     bool missing, there = check_folder(check);
+    check->topic = TOPIC_SETTINGS;
     if (there && (signer || watches))
         check_owner(check, signer);
     if (there && gossips)
@@ -253,7 +257,9 @@ static void check_endpoints(struct check *check)
     if (count == 0 && given(check, SETTING_GOSSIP_LISTEN))
         note(check, "gossip.listen: other agents do not learn the address; set gossip.advertise");
     if (count == 0 && !given(check, SETTING_GOSSIP_SEEDS))
-        note(check, "gossip: no seeds and no address for others: this agent is alone");
+        note(
+            check,
+            "gossip: no seeds and no address for others: this agent is alone; `stagger setup --seeds LIST` names others");
 }
 
 static void note_group_doubt(void *check, const char *line)
@@ -287,9 +293,11 @@ static void note_second_signer_risks(const struct check *check)
     if (!settings_given(settings, SETTING_CHAIN_OTHERS) &&
         !settings_given(settings, SETTING_GROUP_MEMBERS) &&
         node_options_read_double_sign_check(home) == 0)
-        note(check, "the agent sees only its own node, and might notice too late that the key "
-                    "signs on a different host: set chain.others, a group, or "
-                    "double_sign_check_height in the node's config.toml");
+        note(
+            check,
+            "the agent sees only its own node, and might notice too late that the key "
+            "signs on a different host: set chain.others, a group, or "
+            "double_sign_check_height in the node's config.toml; `stagger setup --others URLS` sets the first");
 }
 
 static void check_messages(struct check *check)
@@ -338,6 +346,7 @@ static bool check_rights(struct check *check, const char *home)
         snprintf(path, sizeof path, "%s%s", home, folders[i]);
         if (faccessat(AT_FDCWD, path, W_OK | X_OK, AT_EACCESS) == 0 || errno == ENOENT)
             continue;
+        check->topic = TOPIC_RIGHTS;
         refuse(
             check, SETTING_PROCESS_HOME,
             "%.200s cannot be written to (%s), and the agent starts the node as its own user: run "
@@ -388,7 +397,9 @@ static void check_process(struct check *check)
     if (!cosmovisor_is_ours(&tree, fault))
         note(check, fault->text);
     expect(check, preupgrade_check(&tree, fault));
+    check->topic = TOPIC_BACKUP;
     check_backups(check);
+    check->topic = TOPIC_UPGRADE;
     /* where a height changes the program every node has just signed: those that look for it would all end themselves */
     if (!settings_chain(settings)->plans_have_time &&
         node_options_read_double_sign_check(tree.home) > 0)
@@ -453,12 +464,16 @@ static void check_runtime(struct check *check)
         check_programs(check, SETTING_AGENT_REBOOT_COMMAND, SETTING_AGENT_REBOOT_COMMAND);
     if (check_needed(check, driver) && driver->keeps_tree)
         check_process(check);
+    check->topic = TOPIC_SETTINGS;
     if (driver->keeper == KEEPER_UNIT && given(check, SETTING_SYSTEMD_UNIT))
         check_unit(check);
+    check->topic = TOPIC_RIGHTS;
     if (engine != SETTING_COUNT)
         check_engine(check, engine);
+    check->topic = TOPIC_UPGRADE;
     if (driver->starts)
         check_home(check);
+    check->topic = TOPIC_SETTINGS;
     if (check->faults == before)
         expect(check, runtime_settings_good(settings, &check->fault));
     expect(check, resource_settings_good(settings, &check->fault) &&
@@ -467,6 +482,7 @@ static void check_runtime(struct check *check)
     if (driver->starts && (!home || !disk_allows(home, R_OK)))
         note(check, "process.home: not set, or it cannot be read: two agents, or an agent and "
                     "`stagger backup`, could work on this node at the same time");
+    check->topic = TOPIC_BACKUP;
     if (driver->starts && backup_is_out_of_reach(settings))
         note(check, "process.home: the agent cannot write there, so new versions are installed "
                     "without a backup; see `stagger setup --user NAME`");
@@ -482,6 +498,7 @@ static void check_runtime(struct check *check)
                  check->fault.text);
         note(check, line);
     }
+    check->topic = TOPIC_SETTINGS;
     if (driver->starts)
         expect(check, ready_read_download_setting(settings, &download, &check->fault));
     else
@@ -523,8 +540,7 @@ static void note_ways_to_root(const struct check *check)
     }
 }
 
-uint32_t settings_check(const struct settings *settings,
-                        void (*tell)(void *owner, bool is_fault, const char *line), void *owner)
+uint32_t settings_check(const struct settings *settings, settings_check_tell *tell, void *owner)
 {
     struct check check = {.settings = settings, .tell = tell, .owner = owner};
     const char *chain_id = settings_text(settings, SETTING_CHAIN_ID);
@@ -537,7 +553,9 @@ uint32_t settings_check(const struct settings *settings,
                                     &check.fault));
     if (limits_find_idle_limit(settings))
         note(&check, limits_find_idle_limit(settings));
+    check.topic = TOPIC_RIGHTS;
     note_ways_to_root(&check);
+    check.topic = TOPIC_SETTINGS;
     check_network(&check);
     check_self(&check, watches, gossips);
     check_socket(&check);
@@ -545,9 +563,13 @@ uint32_t settings_check(const struct settings *settings,
         check_endpoints(&check);
     expect(&check, web_settings_good(settings, &check.fault));
     check_runtime(&check);
+    check.topic = TOPIC_UPGRADE;
     check_height_switch(&check);
+    check.topic = TOPIC_GROUP;
     check_group(&check);
+    check.topic = TOPIC_KEY;
     note_second_signer_risks(&check);
+    check.topic = TOPIC_ALERTS;
     check_messages(&check);
     return check.faults;
 }

@@ -13,8 +13,25 @@
 
 #include "node/settings/settings.h"
 
+/* The lines of `stagger check`. */
+enum check_topic {
+    TOPIC_SETTINGS,
+    TOPIC_RIGHTS,
+    TOPIC_AGENT,
+    TOPIC_NODE,
+    TOPIC_PEERS,
+    TOPIC_KEY,
+    TOPIC_BACKUP,
+    TOPIC_ALERTS,
+    TOPIC_GROUP,
+    TOPIC_UPGRADE,
+    TOPIC_COUNT,
+};
+
+typedef void settings_check_tell(void *owner, enum check_topic topic, bool is_fault,
+                                 const char *line);
+
 /* Tells every fault, and notes for what may be meant. Returns how many faults there were. */
-uint32_t settings_check(const struct settings *settings,
-                        void (*tell)(void *owner, bool is_fault, const char *line), void *owner);
+uint32_t settings_check(const struct settings *settings, settings_check_tell *tell, void *owner);
 
 #endif

@@ -6,6 +6,7 @@
 #include "node/agent/page.h"
 #include "node/base/json_value.h"
 #include "node/status/concern.h"
+#include "node/rollcall/rollcall.h"
 
 /* Answers /healthz with 200 always. An answer shows that the loop is alive, and waiting for
  * something is no reason for a restart. */
@@ -41,6 +42,8 @@ static void on_concerns(void *owner, struct web_exchange *exchange)
                           agent->page ? agent->page->signs : ""));
     json_set(object, "version", json_some(agent_page_get_version(agent)));
     json_set(object, "upgrade", concerns_summarize_upgrade(agent));
+    if (rollcall_get(agent->rollcall))
+        json_set(object, ROLLCALL_KEY, rollcall_copy_sums(rollcall_get(agent->rollcall)));
     web_answer(exchange, 200, "application/json", json_dumps(object, JSON_COMPACT));
     json_decref(object);
 }

@@ -7,11 +7,13 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "node/base/disk.h"
@@ -27,6 +29,7 @@
 #include "node/backup/swap.h"
 #include "node/base/rights.h"
 
+#define MB UINT64_C(1000000)
 #define AHEAD_MAX (UINT64_C(64) << 20) /* more is not copied twice */
 
 /* --- settings --- */
@@ -368,18 +371,43 @@ static bool can_make_names(int folder)
     return faccessat(folder, ".", W_OK | X_OK, AT_EACCESS) == 0;
 }
 
+/* Opens the folder of the backups, or the one in which it would be created: looking changes nothing. */
+static int open_destination(const struct backup *backup, int data, struct fault *fault)
+{
+    if (backup->apart && access(backup->folder, F_OK) != 0 && errno == ENOENT)
+        return disk_folder_at(data, ".", fault);
+    return backups_open(backup, data, fault);
+}
+
 bool backup_look(const struct backup *backup, struct fault *fault)
 {
     if (!*backup->data)
         return true;
     int OPENED data = disk_folder(backup->data, fault);
-    int OPENED beside = data < 0 ? -1 : backups_open(backup, data, fault);
+    int OPENED beside = data < 0 ? -1 : open_destination(backup, data, fault);
     const struct tree_copy copy = copy_of(backup, data, beside);
     if (beside >= 0 && !can_make_names(beside))
         return fault_set(fault, "%.250s cannot be written to: %s", backup->folder, strerror(errno));
     return beside >= 0 && places_check(backup->tree.home, backup->data, fault) &&
            ((tree_look(&copy, fault) && outside_check_parts(backup, beside, fault)) ||
             where(backup, fault));
+}
+
+bool backup_measure(const struct backup *backup, char *text, size_t size, struct fault *fault)
+{
+    struct statvfs disk;
+    uint64_t bytes;
+    int OPENED data = backup_look(backup, fault) ? disk_folder(backup->data, fault) : -1;
+    int OPENED beside = data < 0 ? -1 : open_destination(backup, data, fault);
+    const struct tree_copy copy = copy_of(backup, data, beside);
+    if (beside < 0 || !tree_count(&copy, &bytes, fault))
+        return false;
+    if (fstatvfs(beside, &disk) != 0)
+        return disk_fault(backup->folder, fault);
+    snprintf(text, size,
+             "a backup of data/ needs %" PRIu64 " MB, and %" PRIu64 " MB are free in %.200s",
+             bytes / MB + 1, (uint64_t)disk.f_bavail * disk.f_frsize / MB, backup->folder);
+    return true;
 }
 
 bool backup_make(const struct backup *backup, const char *name, struct fault *fault)

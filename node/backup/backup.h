@@ -92,6 +92,10 @@ MUST_CHECK bool backup_is_still_down(const struct backup *backup, struct fault *
 /* Whether one could be made now, for as far as it can be seen while the node runs: what lies in data/, and the room. */
 MUST_CHECK bool backup_look(const struct backup *backup, struct fault *fault);
 
+/* Does the same, and writes a sentence with the room that a backup needs and has. */
+MUST_CHECK bool backup_measure(const struct backup *backup, char *text, size_t size,
+                               struct fault *fault);
+
 /* Copies what it can for one of this name while the node runs: backup_make() then has little left to do. Large data that would
  * have to be copied twice are a fault, and nothing is lost by that. */
 MUST_CHECK bool backup_ahead(const struct backup *backup, const char *name, struct fault *fault);

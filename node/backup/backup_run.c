@@ -205,6 +205,8 @@ static bool work(struct backup_run *run, struct fault *fault)
     switch (run->work) {
     case BACKUP_LOOK:
         return backup_look(&run->backup, fault);
+    case BACKUP_MEASURE:
+        return backup_measure(&run->backup, run->text, sizeof run->text, fault);
     case BACKUP_AHEAD:
         return backup_ahead(&run->backup, run->name, fault);
     case BACKUP_MAKE:
@@ -225,7 +227,8 @@ static void *thread(void *context)
 {
     struct backup_run *run = context;
     struct fault fault;
-    bool writes = run->work != BACKUP_LOOK && run->work != BACKUP_TIDY;
+    bool writes =
+        run->work != BACKUP_LOOK && run->work != BACKUP_MEASURE && run->work != BACKUP_TIDY;
     if (writes)
         pthread_mutex_lock(&writing);
     run->ok = work(run, &fault);

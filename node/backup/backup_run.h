@@ -14,6 +14,7 @@
 
 enum backup_work {
     BACKUP_LOOK,
+    BACKUP_MEASURE, /* the same, and its text says how much room is needed */
     BACKUP_AHEAD,
     BACKUP_MAKE, /* keeps what a rollback needs: the data, the settings and the version's folder */
     BACKUP_RESTORE, /* the rollback */

@@ -74,6 +74,8 @@ struct command_input {
     /* Who may not read the installed configuration does without it: the command is about a network, or files of his own. */
     bool for_all;
     bool writes_config; /* --config names a file that it writes, and that is not read */
+    bool
+        reports_unread; /* it runs with the defaults if the settings cannot be read: see `unread` */
     enum command_rights rights;
     struct command_needs (*list_needs)(const struct command_call *call); /* or NULL */
     /* Runs a different command first, which settles its own rights, and returns its exit status; or NULL. */
@@ -92,7 +94,8 @@ struct command_call {
     const char *config; /* NULL: nobody names one */
     char *words[COMMAND_WORDS_MAX];
     int word_count;
-    struct fault fault; /* becomes a line when the command fails; "": it has said why */
+    struct fault unread; /* why the settings cannot be read, for a command that reports that */
+    struct fault fault;  /* becomes a line when the command fails; "": it has said why */
 };
 
 struct command {
@@ -171,10 +174,11 @@ int command_status(int argc, char **argv);
 int command_tx(int argc, char **argv);
 int command_watch(int argc, char **argv);
 
-extern const struct command command_backup, command_cancel, command_chain, command_explain,
-    command_forget, command_genesis, command_gossip_key, command_hold, command_host, command_notify,
-    command_ok_to_stop, command_pause, command_reboot, command_replay, command_setup,
-    command_signing_state, command_turns, command_unfreeze, command_unhold, command_unpause,
-    command_upgrade, command_wait, genesis_rollback, genesis_update;
+extern const struct command command_backup, command_cancel, command_chain, command_check,
+    command_explain, command_forget, command_genesis, command_gossip_key, command_hold,
+    command_host, command_notify, command_ok_to_stop, command_pause, command_reboot, command_replay,
+    command_rollback, command_setup, command_signing_state, command_turns, command_unfreeze,
+    command_unhold, command_unpause, command_upgrade, command_wait, genesis_rollback,
+    genesis_update;
 
 #endif

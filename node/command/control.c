@@ -39,11 +39,25 @@ const char *about_ms(int64_t ms, char text[ABOUT_MAX])
     return text;
 }
 
+const char *control_find_obstacle(const char *sentence)
+{
+    static const char *const leads[] = {"not now: ", "does not use it: "};
+    for (size_t i = 0; i < sizeof leads / sizeof *leads; i++) {
+        const char *lead = strstr(sentence, leads[i]);
+        if (lead)
+            return lead + strlen(leads[i]);
+    }
+    return NULL;
+}
+
 void print_said(const json_t *object)
 {
     const json_t *said = json_object_get(object, "said");
-    for (size_t i = 0; i < json_array_size(said); i++)
-        print_line(stdout, "%s", in_text(json_array_get(said, i), "text"));
+    for (size_t i = 0; i < json_array_size(said); i++) {
+        const char *text = in_text(json_array_get(said, i), "text");
+        if (in_bool(object, "ok") || !control_find_obstacle(text))
+            print_line(stdout, "%s", text);
+    }
 }
 
 void print_estimate(FILE *out, const char *label, const json_t *object)
@@ -51,6 +65,9 @@ void print_estimate(FILE *out, const char *label, const json_t *object)
     char about[ABOUT_MAX];
     const json_t *estimate = json_object_get(object, "estimate");
     const char *from = in_text(estimate, "from"), *at = in_text(estimate, "at");
+    char obstacle[80]; /* the caller has printed it, and `from` can have only its beginning */
+    (void)snprintf(obstacle, sizeof obstacle, "%.79s",
+                   in_text(json_object_get(object, "why"), "sentence"));
     if (!json_is_object(estimate))
         return;
     bool turn = strcmp(in_text(estimate, "what"), "turn") == 0;
@@ -58,6 +75,8 @@ void print_estimate(FILE *out, const char *label, const json_t *object)
         print_line(out, "%s%s in %s, at %.5s UTC (%s)", label, turn ? "turn" : "back",
                    about_ms(in_number(estimate, "in_ms"), about), strlen(at) > 16 ? at + 11 : "?",
                    from);
+    else if (*obstacle && strstr(from, obstacle) && !in_bool(object, "dry_run"))
+        print_line(out, "%s%s: no estimate until that changes", label, turn ? "turn" : "return");
     else
         print_line(out, "%s%s: no estimate yet (%s)", label, turn ? "turn" : "return", from);
 }
@@ -75,7 +94,9 @@ static enum command_status status_of(const json_t *answer)
 
 static void hear(const struct control_talk *talk, json_t *object, bool last)
 {
-    if (talk->json)
+    if (talk->kept && last && in_bool(object, "ok"))
+        *talk->kept = json_incref(object);
+    else if (talk->json)
         json_print(json_incref(object));
     else if (!last)
         talk->more(talk->owner, object);
@@ -141,10 +162,10 @@ enum control_heard control_status(const struct settings *settings, const char *c
 /* What is only asked begins nothing. */
 static bool is_question(const json_t *request)
 {
-    static const char questions[] = " status ok-to-stop turns explain wait ";
+    static const char questions[] = " status ok-to-stop turns explain wait prepare ";
     char word[INPUT_WORD_MAX];
     (void)snprintf(word, sizeof word, " %.36s ", in_text(request, "command"));
-    return strstr(questions, word) != NULL;
+    return strstr(questions, word) != NULL || in_bool(request, "dry_run");
 }
 
 /* Returns whether the agent takes no commands only because it is still reading blocks. */

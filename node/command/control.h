@@ -21,6 +21,7 @@ struct control_talk {
     bool names;          /* say which validator has answered */
     bool awaits_reading; /* wait a while for an agent that is only reading blocks */
     bool only_restarts;  /* which need not wait for that if the node is silent */
+    json_t **kept;       /* receives a successful answer, which is not printed then; can be NULL */
     void *owner;
     void (*more)(void *owner, const json_t *object); /* news, unless json */
     void (*answer)(void *owner, const json_t *object);
@@ -35,8 +36,11 @@ enum control_heard control_status(const struct settings *settings, const char *c
                                   json_t **status, struct fault *fault);
 
 /* Runs `stagger upgrade prepare` for this file, with the call's configuration. Returns its exit status. */
-int patch_prepare_file(const struct command_call *call, const char *name, const char *file,
-                       bool is_json);
+int patch_prepare_file(const struct command_call *call, const char *name, const char *file);
+/* Runs work that gives up root for good, which the agent's socket can need afterwards. Returns its exit status. */
+int patch_run_in_child(struct command_call *call, int (*work)(struct command_call *call));
+/* Checks that the value of --file is a URL or can be read. */
+MUST_CHECK bool patch_check_file(const char *file, struct fault *fault);
 
 /* `stagger turns --agent` */
 int control_turns(struct command_call *call, bool json);
@@ -46,7 +50,10 @@ int control_turns(struct command_call *call, bool json);
 #define ABOUT_MAX 32
 const char *about_ms(int64_t ms, char text[ABOUT_MAX]); /* "about 4 min" */
 
-/* The sentences in "said", a line each. */
+/* Returns the obstacle that a sentence of the agent ends with, or NULL. */
+const char *control_find_obstacle(const char *sentence);
+
+/* The sentences in "said", a line each, but for the obstacle of a refusal, whose own text has it. */
 void print_said(const json_t *object);
 
 /* "in about 4 min: ..." of an "estimate", unless it is null. */

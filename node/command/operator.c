@@ -1,4 +1,5 @@
 /* `stagger pause`, `unpause`, `hold`, `unhold`, `unfreeze`, `forget`, `reboot`, `wait`: what an operator tells the agent. */
+#include <ctype.h>
 #include <czmq.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -11,6 +12,9 @@
 #include "proto/base/value.h"
 #include "proto/base/shown.h"
 #include "node/home/places.h"
+#include "node/base/prompt.h"
+#include "node/binary/plan_info.h"
+#include "node/command/dry_run.h"
 
 #define EXPECTED_MAX_MS (INT64_C(30) * 86400 * 1000)
 #define TIMEOUT_MAX_MS (INT64_C(365) * 86400 * 1000)
@@ -22,7 +26,7 @@ struct wishes {
     const char *reason, *to, *file, *what;
     int64_t expected_ms, timeout_ms; /* 0: not given */
     bool wait, force, until_boot, cancel, json;
-    bool restore, end_maintenance, no_budget, now;
+    bool restore, end_maintenance, no_budget, now, dry_run, yes;
     const char *choice;
 };
 
@@ -49,7 +53,7 @@ static bool take_target(void *at, const char *value, struct fault *fault)
 
 static const char *const states[] = {"out", "back", "done", "idle", NULL};
 
-enum { PAUSE = 1, UNPAUSE = 2, REBOOT = 4, WAIT = 8, OTHER = 16, CANCEL = 32 };
+enum { PAUSE = 1, UNPAUSE = 2, REBOOT = 4, WAIT = 8, OTHER = 16, CANCEL = 32, ROLLBACK = 64 };
 
 static const struct command_option options[] = {
     {"reason", "TEXT", "why you take the node down; kept in the journal",
@@ -63,13 +67,13 @@ static const struct command_option options[] = {
      offsetof(struct wishes, file), take_filled, .only = REBOOT},
     {"expected", "TIME",
      "how long the node will be down; default agent.expected in the agent's settings",
-     offsetof(struct wishes, expected_ms), .only = PAUSE | REBOOT,
+     offsetof(struct wishes, expected_ms), .only = PAUSE | REBOOT | ROLLBACK,
      .rule = {VALUE_DURATION, 1, EXPECTED_MAX_MS, NULL}},
     {"cancel", NULL, "cancel the restart that is waiting for its turn",
      offsetof(struct wishes, cancel), .only = REBOOT},
     {"end-maintenance", NULL,
      "end a maintenance by this restart; without it the restart is refused then",
-     offsetof(struct wishes, end_maintenance), .only = REBOOT},
+     offsetof(struct wishes, end_maintenance), .only = REBOOT | ROLLBACK},
     {"no-budget", NULL,
      "keep the new version however many blocks it misses, for a migration that is known to be long; the chain might jail the validator",
      offsetof(struct wishes, no_budget), .only = REBOOT},
@@ -79,12 +83,20 @@ static const struct command_option options[] = {
     {"restore", NULL,
      "bring back the previous version and its data, even if the one on trial signs",
      offsetof(struct wishes, restore), .only = CANCEL},
+    {"restore", NULL,
+     "after the trial: also bring back the data from before the patch, so that the node has to catch up",
+     offsetof(struct wishes, restore), .only = ROLLBACK},
+    {"yes", NULL, "do not ask before data are replaced; only a terminal is asked",
+     offsetof(struct wishes, yes), .only = ROLLBACK},
+    {"dry-run", NULL,
+     "print the steps that the agent would take, with room, time and the way back; change nothing",
+     offsetof(struct wishes, dry_run), .only = PAUSE | REBOOT | ROLLBACK},
     {"until-boot", NULL,
      "return to the set by itself after this host has rebooted: `stagger pause --until-boot "
      "--reason TEXT --wait && reboot`",
      offsetof(struct wishes, until_boot), .only = PAUSE},
     {"wait", NULL, "wait until it is done, and show progress; exit status 4 if it fails",
-     offsetof(struct wishes, wait), .only = PAUSE | UNPAUSE | REBOOT},
+     offsetof(struct wishes, wait), .only = PAUSE | UNPAUSE | REBOOT | ROLLBACK},
     {"force", NULL, "pause now, without a permit; still refused if it would stop the chain",
      offsetof(struct wishes, force), .only = PAUSE},
     {"force", NULL,
@@ -102,7 +114,7 @@ static const struct command_option options[] = {
      "default done",
      offsetof(struct wishes, what), .only = WAIT, .rule = {VALUE_CHOICE, .words = states}},
     {"timeout", "TIME", "stop waiting after this time; exit status 4 then",
-     offsetof(struct wishes, timeout_ms), .only = PAUSE | UNPAUSE | REBOOT | WAIT,
+     offsetof(struct wishes, timeout_ms), .only = PAUSE | UNPAUSE | REBOOT | ROLLBACK | WAIT,
      .rule = {VALUE_DURATION, 1, TIMEOUT_MAX_MS, NULL}},
     {"json", NULL, "print the agent's answers as JSON, one object on each line",
      .at = offsetof(struct wishes, json)},
@@ -113,9 +125,9 @@ static const struct command_option options[] = {
 struct teller {
     const char *command;
     bool begun;
-    bool turn;            /* the command asks for one: why it does not come is worth a line */
-    char last[FAULT_MAX]; /* the sentence that was told last, so that none is told twice in a row */
-    int64_t due_ms;       /* the time that was told last */
+    bool turn;      /* the command asks for one: why it does not come is worth a line */
+    json_t *told;   /* the obstacles so far, as its keys */
+    int64_t due_ms; /* the time that was told last */
 };
 
 /* By more than whoever waits would mind. */
@@ -130,17 +142,43 @@ static bool is_due_anew(struct teller *teller, const json_t *object)
     return true;
 }
 
+/* Notes an obstacle, and returns whether it is new. Its numbers do not count, as they change with each block. */
+static bool note_obstacle(struct teller *teller, const char *sentence)
+{
+    char key[FAULT_MAX];
+    size_t length = 0;
+    for (const char *c = sentence; *c && length + 1 < sizeof key; c++) {
+        if (isdigit((unsigned char)*c) && (c == sentence || c[-1] == ' '))
+            c += strcspn(c, " ") - 1;
+        else
+            key[length++] = *c;
+    }
+    key[length] = '\0';
+    return length > 0 && !json_object_get(teller->told, key) &&
+           json_object_set_new_nocheck(teller->told, key, json_true()) == 0;
+}
+
+/* Prints the agent's sentences, except for the obstacles that tell_why() has or will have told. */
+static void tell_said(struct teller *teller, const json_t *object)
+{
+    const json_t *said = json_object_get(object, "said");
+    bool has_why = teller->turn && json_is_object(json_object_get(object, "why"));
+    for (size_t i = 0; i < json_array_size(said); i++) {
+        const char *text = in_text(json_array_get(said, i), "text"),
+                   *obstacle = control_find_obstacle(text);
+        if (!obstacle || (!has_why && note_obstacle(teller, obstacle)))
+            print_line(stdout, "%s", text);
+    }
+}
+
 static void tell_why(struct teller *teller, const json_t *object)
 {
-    const json_t *why = json_object_get(object, "why");
-    const char *sentence = json_is_object(why) ? in_text(why, "sentence") : "";
-    bool again = *sentence && strcmp(sentence, teller->last) == 0;
-    bool moved = is_due_anew(teller, object);
-    if (*sentence && !again)
+    const char *sentence = in_text(json_object_get(object, "why"), "sentence");
+    bool is_new = note_obstacle(teller, sentence);
+    if (is_new)
         print_line(stdout, "not yet: %s", sentence);
-    if (moved || (*sentence && !again))
+    if (is_due_anew(teller, object) || is_new)
         print_estimate(stdout, "  ", object);
-    text_fit(teller->last, sizeof teller->last, "%s", sentence);
 }
 
 static void tell_more(void *owner, const json_t *object)
@@ -151,7 +189,7 @@ static void tell_more(void *owner, const json_t *object)
         stderr_say(teller->command, "warning: %s", json_string_value(json_array_get(risks, i)));
     if (*in_text(object, "note"))
         stderr_say(teller->command, "warning: %s", in_text(object, "note"));
-    print_said(object);
+    tell_said(teller, object);
     if (!teller->begun && json_array_size(json_object_get(object, "said")) == 0 &&
         *in_text(object, "state_sentence"))
         print_line(stdout, "now: %s", in_text(object, "state_sentence"));
@@ -166,7 +204,7 @@ static void tell_answer(void *owner, const json_t *object)
     if (*in_text(object, "text"))
         print_line(stdout, "%s", in_text(object, "text"));
     else
-        print_line(stdout, "%s: %s", in_text(object, "state"), in_text(object, "state_sentence"));
+        print_line(stdout, "%s", in_text(object, "state_sentence"));
 }
 
 /* Ctrl-C ends the waiting, and not the turn that was asked for. */
@@ -201,10 +239,11 @@ static json_t *request_of(const char *command, const struct wishes *wishes)
 
 static const char *missing(uint32_t command, const struct wishes *wishes)
 {
-    if (command == PAUSE && !wishes->reason)
+    if (command == PAUSE && !wishes->reason && !wishes->dry_run)
         return "--reason is missing; say in a few words why you take the node down";
-    if (wishes->cancel && (wishes->to || wishes->wait || wishes->expected_ms ||
-                           wishes->end_maintenance || wishes->no_budget || wishes->now))
+    if (wishes->cancel &&
+        (wishes->to || wishes->wait || wishes->expected_ms || wishes->end_maintenance ||
+         wishes->no_budget || wishes->now || wishes->dry_run))
         return "--cancel takes no other option: it cancels the restart that was requested before";
     if (wishes->file && !wishes->to)
         return "--file needs --to with a name for that version, such as --to v2";
@@ -228,13 +267,73 @@ static void await_packages(void)
         zclock_sleep(PACKAGES_MS);
 }
 
+/* Asks the agent what it would do. Returns the exit status, after printing a refusal. */
+static int ask_for_dry_run(const struct command_call *call, json_t **answer)
+{
+    const struct wishes *wishes = call->wishes;
+    const struct control_talk talk = {.command = call->command->name,
+                                      .settings = call->settings,
+                                      .json = wishes->json,
+                                      .awaits_reading = !wishes->now,
+                                      .kept = answer};
+    json_t *request = request_of(call->command->name, wishes);
+    (void)json_object_del(request, "wait");
+    json_set(request, "dry_run", json_true());
+    if (wishes->file)
+        json_set(request, "brings_file", json_true());
+    return (int)control_talk(&talk, request);
+}
+
+static int print_dry_run(const struct command_call *call)
+{
+    const struct wishes *wishes = call->wishes;
+    json_t *answer = NULL;
+    int status = ask_for_dry_run(call, &answer);
+    if (answer && wishes->json) {
+        json_print(json_incref(answer));
+    } else if (answer) {
+        dry_run_print_heading();
+        if (wishes->file)
+            dry_run_print_step("place",
+                               "%s in cosmovisor's folders as %s, and try its command `version`",
+                               plan_info_redact_url(wishes->file).text, wishes->to);
+        dry_run_print_answer(answer);
+    }
+    json_decref(answer);
+    return status;
+}
+
+/* Prints what a rollback would lose, and asks a person before data are replaced. Returns the exit status. */
+static int announce_rollback(struct command_call *call)
+{
+    const struct wishes *wishes = call->wishes;
+    struct secret SECRET_WIPED typed = SECRET_NONE;
+    json_t *answer = NULL;
+    int status = ask_for_dry_run(call, &answer);
+    bool asks = in_bool(answer, "restore") && !wishes->yes && !wishes->json &&
+                isatty(STDIN_FILENO) && isatty(STDOUT_FILENO);
+    if (answer && wishes->json)
+        json_print(json_pack("{s:b, s:b, s:O*}", "ok", 1, "more", 1, "losses",
+                             json_object_get(answer, "losses")));
+    else
+        dry_run_print_losses(answer);
+    json_decref(answer);
+    (void)fflush(stdout);
+    if (asks && !(prompt_line("Continue? [y/N] ", true, &typed, &call->fault) &&
+                  tolower((unsigned char)*typed.bytes) == 'y'))
+        return command_fail(call, COMMAND_REFUSED,
+                            "nothing was changed; --yes skips this question");
+    return status;
+}
+
 static int say(struct command_call *call)
 {
     const struct wishes *wishes = call->wishes;
     const struct command *command = call->command;
     const struct sigaction told = {.sa_handler = on_interrupt, .sa_flags = (int)SA_RESETHAND};
     const char *wrong = missing(command->bit, wishes);
-    bool turn = command->bit & (PAUSE | REBOOT | WAIT), boots = wishes->until_boot && wishes->wait;
+    bool turn = command->bit & (PAUSE | REBOOT | ROLLBACK | WAIT),
+         boots = wishes->until_boot && wishes->wait;
     struct teller teller = {.command = command->name, .turn = turn || wishes->wait};
     const struct control_talk talk = {
         .command = command->name,
@@ -250,17 +349,40 @@ static int say(struct command_call *call)
     };
     if (wrong)
         return command_fail(call, COMMAND_USAGE, "%s", wrong);
+    if (wishes->dry_run)
+        return print_dry_run(call);
+    int announced = command->bit == ROLLBACK ? announce_rollback(call) : COMMAND_DONE;
+    if (announced != COMMAND_DONE)
+        return announced;
     if (turn && wishes->wait)
         (void)sigaction(SIGINT, &told, NULL);
     if (boots)
         await_packages();
+    teller.told = json_object();
     enum command_status status = control_talk(&talk, request_of(command->name, wishes));
+    json_decref(teller.told);
     if (boots && status == COMMAND_DONE)
         await_packages();
     return (int)status;
 }
 
-/* Puts the binary of --file in place, unless the command line is wrong anyway. */
+static int check_patch(struct command_call *call)
+{
+    json_t *answer = NULL;
+    int status = command_settle_rights(call) ? ask_for_dry_run(call, &answer) : COMMAND_USAGE;
+    json_decref(answer);
+    return status;
+}
+
+static int place_patch(struct command_call *call)
+{
+    const struct wishes *wishes = call->wishes;
+    if (wishes->json)
+        (void)dup2(STDERR_FILENO, STDOUT_FILENO);
+    return patch_prepare_file(call, wishes->to, wishes->file);
+}
+
+/* Puts the binary of --file in place, unless the request would be refused anyway. */
 static int prepare_file(struct command_call *call)
 {
     const struct wishes *wishes = call->wishes;
@@ -274,7 +396,12 @@ static int prepare_file(struct command_call *call)
         return command_fail(
             call, COMMAND_USAGE,
             "--file: process.home is not set, so the binary has no place; pass the agent's --config, or put it where your commands find it");
-    return patch_prepare_file(call, wishes->to, wishes->file, wishes->json);
+    if (!patch_check_file(wishes->file, &call->fault))
+        return COMMAND_FAILED;
+    if (wishes->dry_run)
+        return COMMAND_DONE;
+    int status = patch_run_in_child(call, check_patch);
+    return status == COMMAND_DONE ? patch_run_in_child(call, place_patch) : status;
 }
 
 static const struct command_input input = {.options = options,
@@ -324,6 +451,13 @@ const struct command command_reboot = {
     "first checks\nthat the target exists. Until the turn starts, `stagger cancel` cancels the "
     "request. A node that\nis not a validator only waits for its group, if it has one. A node that should sign and does\nnot is restarted at once, and so is one on a halted chain. Exit status 2: refused.",
     say, &input, .bit = REBOOT};
+
+const struct command command_rollback = {
+    "rollback",
+    "Undoes the latest patch, and says first what would be lost. During its trial, the previous version\n"
+    "returns with its data, as by `stagger cancel --restore`. Later it is installed on the present data,\n"
+    "as by `stagger reboot --to`. A rollback never crosses an upgrade of the chain. Exit status 2: refused.",
+    say, &input, .bit = ROLLBACK};
 
 const struct command command_cancel = {
     "cancel",

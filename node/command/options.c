@@ -222,6 +222,17 @@ static bool sources_read(struct reading *reading)
             settings_read_environment(call->settings, environ, &call->fault));
 }
 
+static bool read_or_note_sources(struct reading *reading)
+{
+    struct command_call *call = reading->call;
+    if (sources_read(reading))
+        return true;
+    call->unread = call->fault;
+    settings_destroy(&call->settings);
+    call->settings = settings_create();
+    return call->command->input->reports_unread;
+}
+
 /* --- their values --- */
 
 bool options_take(const struct command_option *option, void *wishes, const char *value,
@@ -349,7 +360,7 @@ bool command_read(struct command_call *call)
     bool good = words_read(&reading, &help);
     if (good && help)
         help_write(&reading);
-    else if (good && sources_read(&reading) && given_take(&reading) && words_fit(call)) {
+    else if (good && read_or_note_sources(&reading) && given_take(&reading) && words_fit(call)) {
         *call->fault.text = '\0'; /* what was passed over */
         node_tell(call->settings);
         return true;

@@ -7,25 +7,33 @@
 #include "node/command/control.h"
 #include "node/command/upgrade.h"
 
-int patch_prepare_file(const struct command_call *call, const char *name, const char *file,
-                       bool is_json)
+int patch_run_in_child(struct command_call *call, int (*work)(struct command_call *call))
 {
-    const char *words[] = {"prepare", "--name",   name,         "--file",
-                           file,      "--config", call->config, NULL};
-    int count = call->config ? 7 : 5, status = 0;
+    int status = 0;
     (void)fflush(stdout);
-    /* `upgrade prepare` gives up root for good, and the agent's socket can need it afterwards. */
     pid_t child = fork();
     if (child == 0) {
-        if (is_json)
-            (void)dup2(STDERR_FILENO, STDOUT_FILENO);
-        status = command_do(&upgrade_prepare, count, (char **)words);
+        status = work(call);
+        if (status != COMMAND_DONE && *call->fault.text)
+            stderr_say(call->command->name, "%s", call->fault.text);
         (void)fflush(stdout);
         _exit(status);
     }
-    if (child < 0 || waitpid(child, &status, 0) != child) {
-        stderr_say("reboot", "the file cannot be installed: %s", strerror(errno));
-        return COMMAND_FAILED;
-    }
+    if (child < 0 || waitpid(child, &status, 0) != child)
+        return command_fail(call, COMMAND_FAILED, "the file cannot be installed: %s",
+                            strerror(errno));
     return WIFEXITED(status) ? WEXITSTATUS(status) : COMMAND_FAILED;
+}
+
+int patch_prepare_file(const struct command_call *call, const char *name, const char *file)
+{
+    const char *words[] = {"prepare", "--name",   name,         "--file",
+                           file,      "--config", call->config, NULL};
+    return command_do(&upgrade_prepare, call->config ? 7 : 5, (char **)words);
+}
+
+bool patch_check_file(const char *file, struct fault *fault)
+{
+    return strstr(file, "://") || access(file, R_OK) == 0 ||
+           fault_set(fault, "--file: %.200s: %s", file, strerror(errno));
 }

@@ -4,13 +4,12 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <unistd.h>
 
 #include "node/base/wake.h"
 #include "node/command/no_agent.h"
 #include "node/command/run.h"
-#include "node/agent/settings_check.h"
+#include "node/command/check.h"
 #include "node/base/json_value.h"
 #include "node/base/lean.h"
 #include "node/base/stderr.h"
@@ -18,9 +17,6 @@
 #include "node/home/node_user.h"
 #include "node/keys/account_open.h"
 #include "node/notify/notify.h"
-#include "node/setup/install.h"
-#include "node/setup/tighten.h"
-#include "node/setup/unit.h"
 #include "node/base/signals.h"
 #include "proto/base/utc.h"
 #include "node/base/rights.h"
@@ -274,56 +270,10 @@ int run_agent(struct command_call *call, const struct run_way *way)
 
 /* --- --check-config --- */
 
-static void on_checked(void *owner, bool is_fault, const char *line)
+static void on_checked(void *owner, enum check_topic topic, bool is_fault, const char *line)
 {
-    (void)owner;
+    (void)owner, (void)topic;
     stderr_say(COMMAND, "%s%s", is_fault ? "" : "note: ", line);
-}
-
-/* `sudo` works in a shell, and not in a service that may gain no privileges. */
-static bool gains_nothing(const struct host *host, const struct settings *settings)
-{
-    struct unit unit;
-    char service[SETTINGS_SERVICE_MAX], name[SETTINGS_SERVICE_MAX + 8];
-    bool unnamed;
-    const char *file = settings_file(settings, &unnamed);
-    (void)settings_service(file ? file : "", service);
-    snprintf(name, sizeof name, "%s.service", service);
-    if (!unit_read(host, name, &unit))
-        return false;
-    bool so = strcmp(unit_value(&unit, "NoNewPrivileges"), "yes") == 0;
-    unit_clear(&unit);
-    return so;
-}
-
-/* The service runs as the user whose folder it is, and that one may be allowed less than root. */
-static void look_as_owner(const struct settings *settings)
-{
-    RIGHTS_AS(0);
-    struct host host;
-    struct host_user user;
-    if (geteuid() != 0 || !host_open(&host, NULL, NULL) ||
-        !host_owner(&host, settings_text(settings, SETTING_AGENT_DIR), &user) || user.uid == 0)
-        return;
-    bool bound = gains_nothing(&host, settings);
-    if (!install_become(&host, &user, settings))
-        return;
-    if (bound)
-        (void)prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-    stderr_say(COMMAND, "note: checked as the user %s, who owns agent.dir", user.name);
-}
-
-static void advise_tightening(const struct settings *settings)
-{
-    const struct host here = {.root_fd = -1};
-    bool unnamed;
-    const char *file = settings_file(settings, &unnamed);
-    json_t *notes = json_array();
-    if (file)
-        tighten_list_advice(&here, file, settings, notes);
-    for (size_t i = 0; i < json_array_size(notes); i++)
-        on_checked(NULL, false, in_list(notes, i));
-    json_decref(notes);
 }
 
 struct wishes {
@@ -340,9 +290,7 @@ static int obey(struct command_call *call)
         settings_print(call->settings, stdout);
     if (!wishes->check)
         return COMMAND_DONE;
-    advise_tightening(call->settings);
-    look_as_owner(call->settings);
-    if (settings_check(call->settings, on_checked, NULL) > 0)
+    if (check_config_as_agent(call->settings, on_checked, NULL) > 0)
         return COMMAND_USAGE;
     if (!wishes->print)
         puts("ok");

@@ -30,7 +30,11 @@ static bool select_node_by_home(struct setup *setup, struct fault *fault)
 {
     struct host_node *node = &setup->named;
     char home[HOST_PATH_MAX], path[HOST_PATH_MAX], word[SHELL_TEXT_MAX];
-    snprintf(home, sizeof home, "%s", setup->node_home);
+    bool is_relative = *setup->node_home != '/' && setup->host.root_fd < 0;
+    if (is_relative && getcwd(path, sizeof path)) /* the agent starts in a different folder */
+        text_fit(home, sizeof home, "%s/%s", path, setup->node_home);
+    else
+        snprintf(home, sizeof home, "%s", setup->node_home);
     for (size_t length = strlen(home); length > 1 && home[length - 1] == '/';)
         home[--length] = '\0';
     for (uint32_t i = 0; i < setup->nodes.count; i++)

@@ -491,8 +491,9 @@ bool setup_write_files(struct setup *setup, struct fault *fault)
 /* --- the check --- */
 
 /* Writes a result of the check to the stream `owner`, after 'F' for a fault or 'N' for a note. */
-static void on_check_result(void *owner, bool is_fault, const char *line)
+static void on_check_result(void *owner, enum check_topic topic, bool is_fault, const char *line)
 {
+    (void)topic;
     fprintf(owner, "%c%s\n", is_fault ? 'F' : 'N', line);
 }
 
@@ -504,7 +505,7 @@ static void check_account(const struct setup *setup, const struct settings *sett
     if (!setup->network.answers) {
         if (settings_need_account(settings))
             on_check_result(
-                out, false,
+                out, TOPIC_KEY, false,
                 "account: whether this node's validator belongs to it shows when the node answers");
         return;
     }
@@ -512,7 +513,7 @@ static void check_account(const struct setup *setup, const struct settings *sett
     if (found == ACCOUNT_FITS)
         return;
     (void)fault_within(&fault, "account");
-    on_check_result(out, found == ACCOUNT_WRONG, fault.text);
+    on_check_result(out, TOPIC_KEY, found == ACCOUNT_WRONG, fault.text);
 }
 
 /* Reports to `out` each written setting that a file in conf.d overrides. */
@@ -541,14 +542,15 @@ static void check_as_agent_user(const struct setup *setup, FILE *out)
             0) /* its settings apply with the rights of the user who can write it */
         user = (struct host_user){.uid = setup->config_user.uid, .gid = setup->config_user.gid};
     if (!install_become(&setup->host, &user, setup->after))
-        on_check_result(out, false, "the files in it were not checked: only root can do that");
+        on_check_result(out, TOPIC_SETTINGS, false,
+                        "the files in it were not checked: only root can do that");
     else if (settings_read_file(settings, setup->config, &fault) &&
              settings_place_agent(settings, setup->config, &fault)) {
         report_overridden_settings(setup->after, settings, out);
         if (settings_check(settings, on_check_result, out) == 0)
             check_account(setup, settings, out);
     } else
-        on_check_result(out, true, fault.text);
+        on_check_result(out, TOPIC_SETTINGS, true, fault.text);
     settings_destroy(&settings);
 }
 

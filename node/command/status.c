@@ -71,9 +71,8 @@ static void print_change(struct watch *watch, const json_t *object)
                  *roll_call = json_object_get(object, ROLLCALL_KEY);
     if (!json_equal(roll_call, watch->roll_call))
         rollcall_print(stdout, "", roll_call, MISSING_SHOWN);
-    snprintf(text, sizeof text, "%s: %s%s%s", in_text(object, "state"),
-             in_text(object, "state_sentence"), json_is_object(why) ? "; " : "",
-             in_text(why, "sentence"));
+    snprintf(text, sizeof text, "%s%s%s", in_text(object, "state_sentence"),
+             json_is_object(why) ? "; " : "", in_text(why, "sentence"));
     if (strcmp(text, watch->last) == 0)
         return;
     text_fit(watch->last, sizeof watch->last, "%s", text);

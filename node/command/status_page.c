@@ -105,14 +105,37 @@ static void print_past_concerns(FILE *out, const json_t *status_json)
     }
 }
 
+/* Returns whether each clause of `part` is in the text, which can have them in a different order. */
+static bool has_all_clauses(const char *text, const char *part)
+{
+    char clause[LINE_MAX_BYTES];
+    for (size_t length; *part; part += length + strspn(part + length, ":;. ")) {
+        length = strcspn(part, ":;.");
+        snprintf(clause, sizeof clause, "%.*s", (int)length, part);
+        if (!strstr(text, clause))
+            return false;
+    }
+    return true;
+}
+
 /* Returns whether the text is part of a current problem's text, and so has been printed already. */
 static bool is_in_concerns(const json_t *status_json, const char *text)
 {
     const json_t *list = json_object_get(status_json, "concerns");
     for (size_t i = 0; i < json_array_size(list); i++)
-        if (strstr(in_text(json_array_get(list, i), "text"), text))
+        if (has_all_clauses(in_text(json_array_get(list, i), "text"), text))
             return true;
     return false;
+}
+
+/* Prints `object[key]` as a labeled line, unless a problem or the reason for the state has said it. */
+static void print_field_once(FILE *out, const char *label, const json_t *status_json,
+                             const json_t *object, const char *key)
+{
+    const char *text = in_text(object, key);
+    if (!is_in_concerns(status_json, text) &&
+        !strstr(in_text(json_object_get(status_json, "why"), "sentence"), text))
+        print_labeled_line(out, label, "%s", text);
 }
 
 /* --- this validator's state and its reason --- */
@@ -134,8 +157,8 @@ static void print_queue_position(FILE *out, const json_t *status_json)
  * wait. */
 static void print_validator_state(FILE *out, const json_t *status_json)
 {
-    const char *errand = in_text(status_json, "errand"), *state = in_text(status_json, "state");
-    bool wanted = is_turn_requested(status_json);
+    const char *purpose =
+        strcmp(in_text(status_json, "errand"), "reboot") == 0 ? " (a restart)" : " (a maintenance)";
     const json_t *why = json_object_get(status_json, "why");
     if (is_follower(status_json))
         print_labeled_line(out, "role", "%s on %s is not a validator",
@@ -146,12 +169,11 @@ static void print_validator_state(FILE *out, const json_t *status_json)
         print_labeled_line(out, "validator", "%s (%.8s) on %s", in_text(status_json, "moniker"),
                            in_text(status_json, "address"), in_text(status_json, "chain_id"));
     print_concerns(out, status_json);
-    print_labeled_line(out, "state", "%s%s%s%s%s%s", state, *state ? ": " : "",
-                       in_text(status_json, "state_sentence"), wanted ? " [" : "",
-                       wanted ? errand : "", wanted ? "]" : "");
+    print_labeled_line(out, "state", "%s%s", in_text(status_json, "state_sentence"),
+                       is_turn_requested(status_json) ? purpose : "");
     print_field_if_set(out, "reason", status_json, "operator_reason");
     if (json_is_object(why) && !is_in_concerns(status_json, in_text(why, "sentence")))
-        print_labeled_line(out, "why", "%s [%s]", in_text(why, "sentence"), in_text(why, "code"));
+        print_labeled_line(out, "why", "%s", in_text(why, "sentence"));
     print_queue_position(out, status_json);
     print_estimate(out, "when       ", status_json);
 }
@@ -166,7 +188,7 @@ static void print_holds_and_failures(FILE *out, const json_t *status_json)
     if (in_bool(status_json, "held") && !has_reason_code(status_json, "hold"))
         print_labeled_line(out, "hold", "turns are on hold until `stagger unhold`");
     if (!in_bool(status_json, "gave_up"))
-        print_field_if_set(out, "failed", status_json, "failure");
+        print_field_once(out, "failed", status_json, status_json, "failure");
     if (in_bool(status_json, "forced"))
         print_labeled_line(out, "forced", "this turn was taken without a permit");
     print_field_if_set(out, "journal", journal, "text");
@@ -317,8 +339,10 @@ static void print_chain(FILE *out, const json_t *status_json)
 
 /* Prints how the node is run, its health and version, the step in progress, and any trouble with
  * its RPC. */
-static void print_runtime(FILE *out, const json_t *r, const json_t *node)
+static void print_runtime(FILE *out, const json_t *status_json)
 {
+    const json_t *r = json_object_get(status_json, "runtime"),
+                 *node = json_object_get(status_json, "node");
     char percent[16] = "";
     bool by_hand = strcmp(in_text(r, "driver"), "none") == 0;
     if (by_hand)
@@ -335,7 +359,7 @@ static void print_runtime(FILE *out, const json_t *r, const json_t *node)
         print_labeled_line(out, "step", "%s%s%s%s, attempt %" PRId64, in_text(r, "step"), percent,
                            *in_text(r, "text") ? ": " : "", in_text(r, "text"),
                            in_number(r, "attempts") + 1);
-    print_field_if_set(out, "rpc", node, "text");
+    print_field_once(out, "rpc", status_json, node, "text");
     if (json_is_integer(json_object_get(node, "peers")))
         print_labeled_line(out, "peers", "%" PRId64, in_number(node, "peers"));
 }
@@ -364,8 +388,8 @@ static void format_validator_name(const json_t *v, char *text, size_t size)
     snprintf(text, size, "%s", get_validator_name(v, address));
 }
 
-/* Prints how many members of the node's group are healthy, and a line for each that is not. */
-static void print_group(FILE *out, const json_t *group)
+/* Prints how many members of the node's group are healthy, and a line for each that is not, unless `why` has said that. */
+static void print_group(FILE *out, const json_t *group, const char *why)
 {
     const json_t *members = json_object_get(group, "members"), *member;
     size_t index;
@@ -376,7 +400,9 @@ static void print_group(FILE *out, const json_t *group)
                        in_number(group, "keep"));
     json_array_foreach(members, index, member)
     {
-        if (strcmp(in_text(member, "state"), "healthy") != 0)
+        bool is_reason = strcmp(in_text(member, "url"), in_text(group, "waits_for")) == 0 &&
+                         strstr(why, in_text(member, "text"));
+        if (strcmp(in_text(member, "state"), "healthy") != 0 && !is_reason)
             print_labeled_line(
                 out, "", "%s%s %s", in_text(member, *in_text(member, "name") ? "name" : "url"),
                 in_bool(member, "me") ? ", this node," : "", in_text(member, "text"));
@@ -420,9 +446,10 @@ void status_page(FILE *out, const json_t *status)
     print_upgrade(out, status);
     rollcall_print(out, "", json_object_get(status, ROLLCALL_KEY), NAMED_MAX);
     print_chain(out, status);
-    print_runtime(out, json_object_get(status, "runtime"), json_object_get(status, "node"));
+    print_runtime(out, status);
     print_trial(out, json_object_get(status, "trial"));
-    print_group(out, json_object_get(status, "group"));
+    print_group(out, json_object_get(status, "group"),
+                in_text(json_object_get(status, "why"), "sentence"));
     if (!is_follower(status))
         print_gossip(out, json_object_get(status, "gossip"));
     print_past_concerns(out, status);

@@ -23,6 +23,8 @@ struct upgrade_agreement {
 
 /* Has the plan checked, the version installed and the plan recorded. Returns the exit status. */
 int upgrade_agree(struct command_call *call, const struct upgrade_agreement *wish);
+/* Checks beforehand that the plan would be taken. Returns the exit status. */
+int upgrade_check_agreement(struct command_call *call, const struct upgrade_agreement *wish);
 
 /* --- upgrade_watch.c: an upgrade's status and the roll call, without an agent --- */
 

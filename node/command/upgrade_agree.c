@@ -200,7 +200,7 @@ static bool is_name_usable(const char *name)
     return runtime_target_is_valid(name) && strcmp(harmless, name) == 0;
 }
 
-int upgrade_agree(struct command_call *call, const struct upgrade_agreement *wish)
+int upgrade_check_agreement(struct command_call *call, const struct upgrade_agreement *wish)
 {
     if (!wish->name)
         return command_fail(call, COMMAND_USAGE,
@@ -210,9 +210,13 @@ int upgrade_agree(struct command_call *call, const struct upgrade_agreement *wis
                             "--name: expected one line of plain text, at most %d bytes",
                             HEIGHT_NAME_MAX - 1);
     int status = ask_agent(call, wish, true);
-    if (status < 0)
-        status = record_without_agent(call, wish, true);
-    if (status == COMMAND_DONE && wish->install)
+    return status < 0 ? record_without_agent(call, wish, true) : status;
+}
+
+int upgrade_agree(struct command_call *call, const struct upgrade_agreement *wish)
+{
+    int status = COMMAND_DONE;
+    if (wish->install)
         status = wish->needs_root || !rights_can_be_root()
                      ? wish->install(call)
                      : install_without_root(call, wish->install);

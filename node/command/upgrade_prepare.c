@@ -31,6 +31,8 @@
 #include "node/binary/plan_info.h"
 #include "proto/base/stranger.h"
 #include "node/home/places.h"
+#include "node/command/dry_run.h"
+#include "node/backup/version_copy.h"
 
 #define COMMAND "upgrade prepare"
 #define VERSION_MS 20000
@@ -41,7 +43,7 @@
 
 struct arguments {
     const char *name, *file, *image, *checksum, *info, *url, *version; /* NULL: not given */
-    bool recheck;
+    bool recheck, dry_run;
     uint64_t height; /* 0: not given */
     bool stays_down;
     struct query_plan plan;
@@ -248,6 +250,40 @@ static uint64_t fingerprint_current_binary(const struct cosmovisor *tree)
     return cosmovisor_binary(tree, NULL, path, NULL) ? disk_fingerprint_file(path) : 0;
 }
 
+/* Prints where the version would come from and go to, and the agent's steps at the upgrade. */
+static int print_dry_run(struct command_call *call, const char *name, const char *from,
+                         const char *to)
+{
+    const struct arguments *args = call->wishes;
+    dry_run_print_heading();
+    if (from)
+        dry_run_print_step("place", "%s as %s", plan_info_redact_url(from).text, to);
+    if (*args->path)
+        dry_run_print_step("try", "%s version", args->path);
+    dry_run_print_upgrade(call, name, args->height);
+    return COMMAND_DONE;
+}
+
+static int print_dry_run_for_binary(struct command_call *call, struct fetch *fetch)
+{
+    struct arguments *args = call->wishes;
+    char folder[COSMOVISOR_PATH_MAX];
+    if ((args->file && !patch_check_file(args->file, &call->fault)) ||
+        !choose_download_source(args, call->settings, fetch, &call->fault))
+        return COMMAND_FAILED;
+    if (!args->file && cosmovisor_binary(fetch->tree, fetch->name, args->path, NULL))
+        return print_dry_run(call, fetch->name, NULL, NULL);
+    if (!fetch->source.url && !*fetch->source.info)
+        return command_fail(call, COMMAND_FAILED,
+                            "no binary is known for this upgrade: --file FILE uses yours");
+    if (!version_find_folder(fetch->tree, fetch->name, folder))
+        return command_fail(call, COMMAND_FAILED, "\"%.100s\" cannot be the name of a version",
+                            fetch->name);
+    text_fit(args->path, sizeof args->path, "%s/bin/%s", folder, fetch->tree->name);
+    return print_dry_run(call, fetch->name,
+                         fetch->source.url ? fetch->source.url : "the plan's binary", args->path);
+}
+
 /* --- container images --- */
 
 /* Tags the image for the upgrade, and pulls it first only if it is not on this host. Returns the
@@ -399,6 +435,8 @@ static int prepare_image(struct command_call *call)
     snprintf(args->host, sizeof args->host, "unix://%.4000s",
              settings_text(settings, SETTING_DOCKER_SOCKET));
     binary_command_name_upgrade_image(settings, name, args->tag, sizeof args->tag);
+    if (args->dry_run)
+        return print_dry_run(call, name, source ? source : args->from, args->tag);
     if (!source && !args->image && !settings_chain(settings)->plans_have_time)
         return command_scratch(call, pull_plan_image, COMMAND_FAILED);
     return command_scratch(call, source ? build_image_from_source : pull_and_tag_image,
@@ -455,7 +493,7 @@ static int put_version_in_place(struct command_call *call)
          !resource_settings_good(settings, fault)))
         return COMMAND_USAGE;
     bool is_inside = find_containers_tree(call, &tree);
-    if (is_image_wanted(call))
+    if (args->image || (runtime_driver(settings)->takes_image && !is_inside))
         return prepare_image(call);
     if ((!is_inside && !cosmovisor_find(&tree, settings, fault)) ||
         !cosmovisor_flag("DAEMON_DOWNLOAD_MUST_HAVE_CHECKSUM", &fetch.must_have_checksum, fault))
@@ -463,6 +501,8 @@ static int put_version_in_place(struct command_call *call)
     fetch.name = find_upgrade_name(call, &tree, &status);
     if (!fetch.name)
         return status;
+    if (args->dry_run)
+        return print_dry_run_for_binary(call, &fetch);
     if (args->recheck)
         return recheck_list(call, &fetch);
     memcpy(args->home, tree.home, sizeof args->home);
@@ -497,12 +537,17 @@ static int run_upgrade_prepare(struct command_call *call)
         return command_fail(call, COMMAND_USAGE, "--stays-down needs --height");
     if (args->height == 0)
         return put_version_in_place(call);
-    return upgrade_agree(
-        call, &(struct upgrade_agreement){.name = args->name,
-                                          .height = args->height,
-                                          .stays_down = args->stays_down,
-                                          .install = has_source ? put_version_in_place : NULL,
-                                          .needs_root = is_image_wanted(call)});
+    const struct upgrade_agreement wish = {.name = args->name,
+                                           .height = args->height,
+                                           .stays_down = args->stays_down,
+                                           .install = has_source ? put_version_in_place : NULL,
+                                           .needs_root = is_image_wanted(call)};
+    int status = upgrade_check_agreement(call, &wish);
+    if (status != COMMAND_DONE)
+        return status;
+    if (!args->dry_run)
+        return upgrade_agree(call, &wish);
+    return has_source ? put_version_in_place(call) : print_dry_run(call, args->name, NULL, NULL);
 }
 
 static const struct command_option options[] = {
@@ -513,6 +558,9 @@ static const struct command_option options[] = {
      offsetof(struct arguments, file), .take = take_filled},
     {"height", "HEIGHT", "with --name, the halt-height that the validators have agreed on",
      offsetof(struct arguments, height), .rule = {VALUE_WHOLE, 1, INT64_MAX, NULL}},
+    {"dry-run", NULL,
+     "print what would be put where, and the agent's steps at the upgrade; change nothing",
+     .at = offsetof(struct arguments, dry_run)},
     {"stays-down", NULL, "with --height: you have made sure that nothing restarts the node",
      .at = offsetof(struct arguments, stays_down)},
     {"checksum", "SUM", "the checksum that it must have: sha256:HEX; none: accept any",
@@ -545,7 +593,8 @@ static struct command_needs list_needs(const struct command_call *call)
     bool is_image = is_image_wanted(call);
     return (struct command_needs){.file = args->file,
                                   .root = is_image || args->height > 0,
-                                  .binaries = !is_image,
+                                  .binaries = !is_image && !args->dry_run,
+                                  .only_asks = args->dry_run,
                                   .no_data = true};
 }
 

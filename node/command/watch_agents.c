@@ -426,6 +426,7 @@ static void mark_not_answering(json_t *row, const char *trouble)
     json_set(row, "headline", json_text(trouble));
     (void)json_object_del(row, "concerns");
     (void)json_object_del(row, "concern_count");
+    (void)json_object_del(row, "roll_call");
     if (!upgrade)
         return;
     (void)json_object_del(upgrade, "ready");

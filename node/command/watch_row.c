@@ -12,6 +12,7 @@
 #include "node/notify/message.h"
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
+#include "node/rollcall/rollcall.h"
 
 #define NAME_BYTES 256
 #define AHEAD_MAX_MS (INT64_C(100) * 365 * 86400 * 1000) /* no estimate reaches further */
@@ -114,6 +115,8 @@ json_t *watch_row_read_concerns(const json_t *answer)
     copy_name(row, answer, "signs");
     set_text(row, "headline", in_text(answer, "headline"), MESSAGE_TEXT_MAX);
     set_worst_concern(row, json_array_get(concerns, 0), json_array_size(concerns));
+    if (rollcall_is_counted(json_object_get(answer, ROLLCALL_KEY)))
+        json_set(row, ROLLCALL_KEY, rollcall_copy_sums(json_object_get(answer, ROLLCALL_KEY)));
     if (json_is_object(told))
         upgrade = copy_upgrade(told, in_bool(told, "ready"));
     if (upgrade)

@@ -48,6 +48,11 @@ const char *docker_look_image(const struct docker_look *look)
 
 static void ask_image(struct docker_look *look);
 
+static bool asks_by_id(const struct docker_look *look)
+{
+    return look->recalls != look->is_retried;
+}
+
 /* "node:v1" of "node:v1@sha256:ID" if the image still has that name, else its id. */
 static void name_recalled(struct docker_look *look, const json_t *tags)
 {
@@ -55,7 +60,8 @@ static void name_recalled(struct docker_look *look, const json_t *tags)
     int length = id == NULL ? 0 : (int)(id - look->target);
     size_t index;
     json_t *at;
-    (void)snprintf(look->named, sizeof look->named, "%s", look->whole ? look->target : look->image);
+    (void)snprintf(look->named, sizeof look->named, "%s",
+                   asks_by_id(look) ? look->image : look->target);
     json_array_foreach(tags, index, at)
     {
         const char *tag = json_string_value(at);
@@ -68,8 +74,8 @@ static void name_recalled(struct docker_look *look, const json_t *tags)
 static void on_image(void *owner, const struct docker_reply *reply)
 {
     struct docker_look *look = owner;
-    if (reply->status == 404 && look->recalls && !look->whole) {
-        look->whole = true;
+    if (reply->status == 404 && strchr(look->target, '@') && !look->is_retried) {
+        look->is_retried = true;
         ask_image(look);
         return;
     }
@@ -84,7 +90,7 @@ static void on_image(void *owner, const struct docker_reply *reply)
     }
     (void)snprintf(look->image, sizeof look->image, "%s", reply->ok ? id : "");
     look->seen.image = look->target[0] == '\0' ? NULL : look->image;
-    if (look->recalls && reply->ok)
+    if ((look->recalls || asks_by_id(look)) && reply->ok)
         name_recalled(look, json_object_get(reply->body, "RepoTags"));
     end_with(look, true, "");
 }
@@ -94,7 +100,7 @@ static void ask_image(struct docker_look *look)
     const struct docker_request request = {.owner = look, .done = on_image};
     char escaped[3 * DOCKER_IMAGE_MAX];
     const char *image = look->target[0] == '\0' ? installed(look)->image_name : look->target;
-    const char *id = look->recalls && !look->whole ? strrchr(image, '@') : NULL;
+    const char *id = asks_by_id(look) ? strrchr(image, '@') : NULL;
     image = id != NULL ? id + 1 : image;
     if (!docker_image_is_valid(image) || !docker_escape(image, escaped, sizeof escaped)) {
         struct fault fault;
@@ -165,6 +171,7 @@ void docker_look(struct docker_look *look)
     const struct docker_request request = {.owner = look, .done = on_node};
     assert(look->call == NULL);
     look->seen.name = look->name;
+    look->is_retried = false;
     docker_send(look->docker, &look->call, &request, "/containers/%s/json", look->name);
 }
 

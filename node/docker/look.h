@@ -26,8 +26,9 @@ struct docker_look {
     json_t *node, *previous;      /* as inspected, NULL: there is none */
     char image[DOCKER_ID_MAX];    /* "": not here */
     char named[DOCKER_IMAGE_MAX]; /* the name that it still has, where it is recalled */
-    bool whole;                   /* the target is tried as it is */
-    struct docker_seen seen;      /* node, previous, name, image, networks_missing */
+    bool
+        is_retried; /* NAME@sha256:HEX can end with a digest or an id, and the other one is tried */
+    struct docker_seen seen; /* node, previous, name, image, networks_missing */
 };
 
 void docker_look(struct docker_look *look);

@@ -168,8 +168,10 @@ static void end_check(struct driver *d, bool ok, const char *text)
     else if (!is_usable(d, &fault))
         runtime_checked(d->runtime, false, "%s", fault.text);
     else if (target[0] != '\0' && !given)
-        runtime_checked(d->runtime, false,
-                        "nothing installs %s: set systemd.reinit to the command that does", target);
+        runtime_checked(
+            d->runtime, false,
+            "nothing installs %s: set systemd.reinit to the command that does, or let the agent run the node with `stagger setup --runtime process`",
+            target);
     else
         runtime_checked(d->runtime, true,
                         "the unit %s is %s; what systemd.reinit finds shows when it runs%s%s",

@@ -235,7 +235,28 @@ void guard_count_block(struct agent *agent, const struct view *view, struct heig
  * chain. */
 void guard_poll_budget(struct agent *agent);
 
+/* --- way_back.c --- */
+
+/* Notes what the version on trial has replaced, as it stays. The caller saves the record. */
+void guard_note_way_back(struct agent *agent);
+/* Puts the latest patch on trial again, for the step that `stagger rollback --restore` has asked for.
+ * It does nothing for any other. The caller saves the record. */
+void guard_reopen_trial(struct agent *agent);
+/* Returns whether a version is on trial, and not a restart that command.restore could undo. */
+bool guard_is_patch_on_trial(const struct agent *agent);
+bool guard_is_way_back_queued(const struct agent *agent);
+bool guard_is_way_back_on_trial(const struct agent *agent);
+
 /* --- trial.c --- */
+
+/* Returns whether installing `target` would keep the backup of the trial in progress, and make none. */
+bool guard_keeps_backup(const struct agent *agent, const char *target);
+
+/* Returns the step that brings back the previous version, whose name is "" with some drivers. */
+static inline enum coord_step_kind guard_choose_return_step(const char *previous)
+{
+    return *previous ? STEP_REINIT : STEP_RESTORE;
+}
 
 /* Records a turn's step in the trial before it begins. Returns the step that the runtime must carry
  * out: a rollback instead of a start if the version was given up, and a start instead of a rollback

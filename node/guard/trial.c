@@ -98,8 +98,9 @@ static void update_failed_versions(struct trial_record *record, bool has_failed)
 static void set_trial_stage(struct agent *agent, enum trial_stage stage)
 {
     struct guard_trial *trial = &agent->guard.trial;
+    bool is_postponed = trial->record.stage == TRIAL_BEGUN && stage == TRIAL_NONE;
     trial->record.stage = stage;
-    trial->record.wants_return &= stage == TRIAL_INSTALLED;
+    trial->record.wants_return &= stage == TRIAL_INSTALLED || is_postponed;
     trial->verdict = VERDICT_OPEN;
     trial->is_proven = trial->was_paused = false;
     trial->signs_since.ms = 0;
@@ -129,6 +130,7 @@ void guard_note_switch(struct agent *agent)
         return;
     record->has_switched = true;
     record->switched_to = version;
+    record->way_back = (struct way_back){.stage = WAY_BACK_CLOSED};
     set_trial_stage(agent, TRIAL_NONE);
 }
 
@@ -152,13 +154,12 @@ static bool is_target_previous_version(const struct agent *agent)
     return *target && strcmp(target, runtime_previous(agent->runtime)) == 0;
 }
 
-/* Returns whether the turn is to install a version that is neither the one on trial nor the
- * previous one. */
-static bool is_target_third_version(const struct agent *agent)
+/* Returns whether `target` is neither the version on trial nor the previous one. */
+static bool is_third_version(const struct agent *agent, const char *target)
 {
     const struct trial_record *record = &agent->guard.trial.record;
-    const char *target = runtime_target(agent->runtime);
-    return *target && !record->wants_return && !is_target_previous_version(agent) &&
+    return *target && !record->wants_return &&
+           strcmp(target, runtime_previous(agent->runtime)) != 0 &&
            strcmp(target, record->version) != 0;
 }
 
@@ -171,13 +172,19 @@ static bool does_version_work(const struct agent *agent)
 /* Returns whether the version that runs becomes the previous one, although its trial has not ended. A
  * rollback beyond it would not help if it was only restarted, has fixed a stuck node, or works and is
  * what the chain's plan asks for. */
-static bool is_trial_superseded(const struct agent *agent)
+static bool is_trial_superseded(const struct agent *agent, const char *target)
 {
     const struct request *request =
         requests_find_latest(&agent->owner.requests, agent->guard.trial.record.version);
     bool is_planned = request && request->owner == REQUEST_OF_PLAN && does_version_work(agent);
-    return is_target_third_version(agent) && guard_is_on_trial(agent) &&
+    return is_third_version(agent, target) && guard_is_on_trial(agent) &&
            (!has_other_version(agent) || guard_has_trial_fixed_node(agent) || is_planned);
+}
+
+bool guard_keeps_backup(const struct agent *agent, const char *target)
+{
+    return guard_is_on_trial(agent) && runtime_has_backup(agent->runtime) &&
+           !is_trial_superseded(agent, target);
 }
 
 /* Returns the last block if the chain has halted, or might have: the node is stuck or has failed,
@@ -196,14 +203,16 @@ static uint64_t find_halt_height(const struct agent *agent)
 static void begin_change(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
+    const char *target = runtime_target(agent->runtime);
     uint64_t halt_height = halt_settings_read_height(agent->settings);
     if (!guard_trial_awaits_chain(agent))
         agent->witnesses.patched_at = find_halt_height(agent);
-    if (record->stage == TRIAL_NONE || is_trial_superseded(agent)) {
+    if (record->stage == TRIAL_NONE || is_trial_superseded(agent, target)) {
+        guard_note_way_back(agent);
         guard_begin_budget(agent);
         guard_note_running_binary(agent, true);
         record->stage = TRIAL_BEGUN;
-    } else if (record->stage == TRIAL_INSTALLED && is_target_third_version(agent) &&
+    } else if (record->stage == TRIAL_INSTALLED && is_third_version(agent, target) &&
                agent->core.memory.attempts == 0) {
         if (!runtime_has_backup(agent->runtime)) /* as after a plain restart: one is made now */
             guard_note_health(agent);
@@ -248,9 +257,10 @@ bool guard_is_new_version_silent(const struct agent *agent)
  * its own data. In a halted chain no one signs, and an older WAL would do harm. */
 static bool is_replacing_silent_version(const struct agent *agent)
 {
-    return is_target_third_version(agent) && !*runtime_previous(agent->runtime) &&
-           !does_version_work(agent) && runtime_has_backup(agent->runtime) &&
-           !has_reached_upgrade(agent) && guard_judge_chain(agent) != VERDICT_CHAIN_HALTED;
+    return is_third_version(agent, runtime_target(agent->runtime)) &&
+           !*runtime_previous(agent->runtime) && !does_version_work(agent) &&
+           runtime_has_backup(agent->runtime) && !has_reached_upgrade(agent) &&
+           guard_judge_chain(agent) != VERDICT_CHAIN_HALTED;
 }
 
 /* Records that a version is being installed, as the start of its trial or as a rollback. Returns
@@ -264,11 +274,12 @@ static enum coord_step_kind begin_install(struct agent *agent)
     /* A driver that sees versions keeps the upgrade's as the previous one. */
     if (*runtime_installed(agent->runtime))
         record->has_switched = false;
+    guard_reopen_trial(agent);
     bool returns = record->wants_return && (!*target || is_target_previous_version(agent));
     if (record->stage == TRIAL_INSTALLED && (returns || is_replacing_silent_version(agent)))
         begin_rollback(agent);
     if (record->stage == TRIAL_RETURNING)
-        return *target ? STEP_REINIT : STEP_RESTORE;
+        return guard_choose_return_step(target);
     if (*target || record->stage == TRIAL_BEGUN)
         snprintf(record->version, sizeof record->version, "%s", target);
     set_trial_stage(agent, TRIAL_INSTALLED);
@@ -338,6 +349,8 @@ void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok)
                (step == STEP_RESTORE ||
                 (step == STEP_REINIT && is_target_previous_version(agent)))) {
         record->is_unrestored = runtime_is_unrestored(agent->runtime);
+        if (record->way_back.stage == WAY_BACK_RESTORING)
+            record->way_back.stage = WAY_BACK_USED;
         set_trial_stage(agent, TRIAL_NONE);
     } else if (ok && returns && step == STEP_REINIT) {
         snprintf(record->version, sizeof record->version, "%s", runtime_target(agent->runtime));
@@ -423,6 +436,7 @@ static void update_trial_from_turn(struct agent *agent)
         !trial->record.wants_return) {
         if (has_other_version(agent))
             agent_say(agent, LEVEL_INFO, "the new version has passed its trial, and stays");
+        guard_note_way_back(agent);
         update_failed_versions(&trial->record, false);
         set_trial_stage(agent, TRIAL_NONE);
     }

@@ -16,6 +16,26 @@
 
 static const char *const stages[] = {"none", "begun", "installed", "returning"};
 
+static const char *const way_stages[] = {"none", "open", "taken", "restoring", "used", "closed"};
+
+static void parse_way_back(const json_t *kept, struct way_back *way)
+{
+    for (enum way_back_stage stage = WAY_BACK_NONE; stage <= WAY_BACK_CLOSED; stage++)
+        if (strcmp(in_text(kept, "stage"), way_stages[stage]) == 0)
+            way->stage = stage;
+    text_fit(way->patch, sizeof way->patch, "%s", in_text(kept, "patch"));
+    text_fit(way->previous, sizeof way->previous, "%s", in_text(kept, "previous"));
+    text_fit(way->backup, sizeof way->backup, "%s", in_text(kept, "backup"));
+    way->era = (uint64_t)in_number(kept, "era");
+}
+
+static json_t *build_way_back_json(const struct way_back *way)
+{
+    return json_pack("{s:s, s:o, s:o, s:o, s:o}", "stage", way_stages[way->stage], "patch",
+                     json_text(way->patch), "previous", json_text(way->previous), "backup",
+                     json_text(way->backup), "era", json_number(way->era));
+}
+
 /* Fills `record` from the JSON of owner.json. Missing keys get their defaults. */
 static void parse_trial_record(const json_t *kept, struct trial_record *record)
 {
@@ -52,6 +72,7 @@ static void parse_trial_record(const json_t *kept, struct trial_record *record)
     for (size_t i = 0; i < GUARD_FAILED_MAX; i++)
         text_fit(record->failed[i], sizeof record->failed[i], "%s",
                  in_list(json_object_get(kept, "failed"), i));
+    parse_way_back(json_object_get(kept, "way_back"), &record->way_back);
 }
 
 /* Returns the trial's record as the JSON object that owner.json holds. */
@@ -64,7 +85,7 @@ static json_t *build_trial_json(const struct agent *agent)
         json_array_append_new(failed, json_text(record->failed[i]));
     return json_pack(
         "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, s:o, s:I, s:b,"
-        " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o}",
+        " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o, s:o}",
         "version", 1, "stage", stages[record->stage], "target", json_text(record->version),
         "budget", account->budget == VERDICT_NO_BUDGET ? NULL : json_number(account->budget),
         "missed", json_number(account->missed), "share_before", (int)account->share_before,
@@ -78,7 +99,8 @@ static json_t *build_trial_json(const struct agent *agent)
         json_number(record->given_up_at.n), "started", record->has_started, "upgrade_due",
         record->was_upgrade_due, "unrestored", record->is_unrestored, "patched_at",
         json_number(agent->witnesses.patched_at), "ran_before",
-        json_fingerprint(record->ran_before), "switched_to", json_fingerprint(record->switched_to));
+        json_fingerprint(record->ran_before), "switched_to", json_fingerprint(record->switched_to),
+        "way_back", build_way_back_json(&record->way_back));
 }
 
 /* Passes the trial's stage and the node's earlier health to the runtime, which keeps the previous
@@ -86,7 +108,12 @@ static json_t *build_trial_json(const struct agent *agent)
 static void update_runtime_facts(struct agent *agent)
 {
     const struct trial_record *record = &agent->guard.trial.record;
+    const struct way_back *way = &record->way_back;
+    bool is_taken = way->stage == WAY_BACK_TAKEN || way->stage == WAY_BACK_RESTORING;
+    text_fit(agent->node.facts.older_backup, sizeof way->backup, "%s", is_taken ? way->backup : "");
     agent->node.facts.trial = record->stage >= TRIAL_INSTALLED;
+    text_fit(agent->node.facts.on_trial, sizeof record->version, "%s",
+             agent->node.facts.trial ? record->version : "");
     agent->node.facts.is_given_up = record->stage == TRIAL_RETURNING;
     agent->node.facts.health = record->health;
 }

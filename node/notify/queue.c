@@ -12,6 +12,7 @@
 #include "node/notify/sender.h"
 #include "node/notify/queue_file.h"
 #include "proto/base/shown.h"
+#include "node/notify/brief.h"
 
 #define LAST_ANSWER_MS 2000
 #define FAILING_WARN_MS 60000 /* a receiver that fails for this long is worth a warning */
@@ -92,6 +93,16 @@ static void drop_oldest_if_full(struct message_queue *queue)
              "%d messages are waiting for their receivers; the oldest is dropped: %.200s",
              MESSAGE_QUEUE_MAX, file->queue[place]->message.text);
     queue_file_remove_message(file, place);
+}
+
+/* Returns how many words of a message's line come before its text. */
+static int count_heading_words(const struct message_queue *queue, const struct message *message)
+{
+    struct message heading = {.kind = message->kind, .level = message->level};
+    char line[MESSAGE_TEXT_MAX];
+    text_fit(heading.moniker, sizeof heading.moniker, "%s", queue->moniker);
+    text_fit(heading.chain_id, sizeof heading.chain_id, "%s", queue->chain_id);
+    return brief_count_words(line, strlen(message_format_line(&heading, line, sizeof line)));
 }
 
 /* Gives a message its id, time and sender, and queues it for the receivers that get its kind, if
@@ -294,6 +305,9 @@ static bool report_begin_if_due(struct message_queue *queue, const struct concer
     snprintf(reported->about, sizeof reported->about, "%s", concern->about);
     struct message message = {.kind = concern->kind, .level = concern->level};
     text_fit(message.text, sizeof message.text, "%s", concern->text);
+    brief_move_command_up(message.text, &concern->remedy,
+                          BRIEF_WORDS_MAX - count_heading_words(queue, &message),
+                          "`stagger status`");
     enqueue_message(queue, &message, reported);
     return true;
 }

@@ -232,3 +232,25 @@ const char *rollcall_summarize(const json_t *report, char text[ROLLCALL_SUMMARY_
     append_missing_names(report, text);
     return text;
 }
+
+json_t *rollcall_copy_sums(const json_t *report)
+{
+    enum { NAMED_MAX = 5, NAME_BYTES = 80 };
+    static const char *const sums[] = {"back", "lacking", "total", "missing_count"};
+    const json_t *missing = json_object_get(report, "missing");
+    json_t *first = json_array(), *vote = json_object_get(report, "own_vote");
+    json_t *summary = json_pack("{s:s, s:o, s:O*}", "state", in_text(report, "state"), "missing",
+                                first, "own_vote", json_is_boolean(vote) ? vote : NULL);
+    for (size_t i = 0; i < sizeof sums / sizeof *sums; i++)
+        json_set(summary, sums[i], json_integer(in_number(report, sums[i])));
+    for (size_t i = 0; i < json_array_size(missing) && i < NAMED_MAX; i++) {
+        const json_t *one = json_array_get(missing, i);
+        char moniker[NAME_BYTES], address[NAME_BYTES];
+        text_fit(moniker, sizeof moniker, "%s", in_text(one, "moniker"));
+        text_fit(address, sizeof address, "%s", in_text(one, "address"));
+        json_array_append_new(first, json_pack("{s:o, s:o, s:I}", "moniker", json_text(moniker),
+                                               "address", json_text(address), "power",
+                                               (json_int_t)in_number(one, "power")));
+    }
+    return summary;
+}

@@ -80,6 +80,8 @@ int64_t rollcall_get_halt_ms(const struct rollcall *rollcall);
 
 /* Returns whether it has sums. */
 bool rollcall_is_counted(const json_t *report);
+/* Returns a new object with a report's sums and its first missing validators, for the view of many agents. */
+json_t *rollcall_copy_sums(const json_t *report);
 /* Writes the sums and the first validators to call as clauses of a sentence, or "" if there are no
  * sums. Returns `text`. */
 const char *rollcall_summarize(const json_t *report, char text[ROLLCALL_SUMMARY_MAX]);

@@ -66,6 +66,8 @@ static const char *choose_target(const struct runtime *runtime, const struct run
 {
     if (!job)
         return runtime->target;
+    if (job->step == STEP_RESTORE && !*job->target) /* or a script would take it for a restart */
+        return runtime->config.facts->on_trial;
     bool installs = job->step == STEP_REINIT && !is_hook;
     return job->is_switch && !installs ? runtime->config.facts->plan : job->target;
 }

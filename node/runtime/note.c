@@ -65,6 +65,17 @@ bool runtime_forget_way_back(struct runtime *runtime, struct fault *fault)
     return runtime_aim(runtime, runtime->target, fault);
 }
 
+bool runtime_recall_way_back(struct runtime *runtime, const char *previous, const char *backup)
+{
+    return runtime_save_note(runtime, runtime->target, previous, "") &&
+           rollback_recall_backup(runtime->rollback, backup);
+}
+
+const char *runtime_get_backup_name(const struct runtime *runtime)
+{
+    return runtime->rollback ? rollback_get_backup_name(runtime->rollback) : "";
+}
+
 const char *runtime_way_back(const struct runtime *runtime)
 {
     const char *id = strrchr(runtime->previous, '@'); /* an image is noted as NAME@ID */

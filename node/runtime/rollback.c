@@ -32,8 +32,6 @@
 #define SIGNER_MS 500
 #define PATCH_PROVEN_MS                                                                            \
     60000 /* for a patch that came without a turn, before it replaces the copy */
-#define NO_BACKUP                                                                                  \
-    "nothing is installed without a backup of the data (process.backups = 0: none is made): %s"
 
 struct rollback {
     struct runtime *runtime;
@@ -90,9 +88,9 @@ static bool save_backup_name(struct rollback *rollback, const char *name)
                : file_save(rollback->config->dir, NOTE, name, strlen(name), NULL);
 }
 
-bool rollback_has_backup(const struct rollback *rollback)
+const char *rollback_get_backup_name(const struct rollback *rollback)
 {
-    return *rollback->name != '\0';
+    return rollback->name;
 }
 
 /* Returns whether the agent's folder has a copy of the previous version's config files. */
@@ -119,6 +117,11 @@ void rollback_forget(struct rollback *rollback)
     (void)forget_copies(rollback);
 }
 
+bool rollback_recall_backup(struct rollback *rollback, const char *name)
+{
+    return forget_copies(rollback) && save_backup_name(rollback, name);
+}
+
 /* --- what there is to keep --- */
 
 static const char *get_home(const struct rollback *rollback)
@@ -132,8 +135,7 @@ static bool find_tree(const struct rollback *rollback, struct cosmovisor *tree)
     return rollback->driver->keeps_tree && cosmovisor_find(tree, rollback->config->settings, NULL);
 }
 
-/* Returns whether the node has a data folder, and the settings ask for backups. */
-static bool are_backups_wanted(const struct rollback *rollback)
+bool rollback_makes_backups(const struct rollback *rollback)
 {
     const char *home = get_home(rollback);
     char path[PLACE_MAX];
@@ -151,10 +153,8 @@ bool rollback_is_patched(const struct rollback *rollback)
            version_is_patched(&tree, runtime_installed(rollback->runtime));
 }
 
-/* Returns whether installing `target` gives the node a different version. With cosmovisor's tree,
- * that needs the target's binary to exist, or for "" and the current version, that its files were
- * replaced in place. */
-static bool changes_version(const struct rollback *rollback, const char *target)
+/* With cosmovisor's tree, the target's binary has to exist, or for "" and the current version, its files must have been replaced in place. */
+bool rollback_changes_version(const struct rollback *rollback, const char *target)
 {
     struct cosmovisor tree;
     char path[COSMOVISOR_PATH_MAX];
@@ -167,7 +167,7 @@ static bool changes_version(const struct rollback *rollback, const char *target)
 
 static bool needs_backup(const struct rollback *rollback, const char *target)
 {
-    return are_backups_wanted(rollback) && changes_version(rollback, target);
+    return rollback_makes_backups(rollback) && rollback_changes_version(rollback, target);
 }
 
 /* --- work on a thread --- */
@@ -201,9 +201,11 @@ static void on_tidied(void *owner, bool ok, const char *text)
 static void tidy_backups(struct rollback *rollback, enum backup_sacrifice sacrifice)
 {
     struct backup_run_config config = describe_run(rollback, on_tidied);
+    const char *older = rollback->config->facts->older_backup;
     config.sacrifice = sacrifice;
-    if (!rollback->tidy && are_backups_wanted(rollback))
-        (void)!backup_run(&rollback->tidy, &config, BACKUP_TIDY, rollback->name, NULL);
+    if (!rollback->tidy && rollback_makes_backups(rollback))
+        (void)!backup_run(&rollback->tidy, &config, BACKUP_TIDY, *older ? older : rollback->name,
+                          NULL);
 }
 
 /* Removes a backup if the node's disk is full, since the node would stop otherwise. The one from
@@ -213,7 +215,7 @@ static void make_room(struct rollback *rollback)
     char data[PLACE_MAX];
     bool was_full = rollback->is_disk_full;
     bool keeps_latest = rollback->config->facts->is_switch_unproven;
-    if (!are_backups_wanted(rollback))
+    if (!rollback_makes_backups(rollback))
         return;
     snprintf(data, sizeof data, "%s/data", get_home(rollback));
     rollback->is_disk_full = backup_is_full(data);
@@ -231,7 +233,7 @@ static void make_room(struct rollback *rollback)
 static void renew_reserve(const struct rollback *rollback)
 {
     struct backup backup;
-    if (are_backups_wanted(rollback) &&
+    if (rollback_makes_backups(rollback) &&
         backup_open_home(&backup, rollback->config->settings, NULL) &&
         !backup_has_reserve(&backup) && !swap_has_record(backup.tree.home))
         backup_reserve_room(&backup);
@@ -332,7 +334,7 @@ static void on_backup_checked(void *owner, bool ok, const char *text)
     if (ok)
         rollback->driver->check(rollback->state, rollback->checked_target);
     else
-        runtime_checked(rollback->runtime, false, NO_BACKUP, text);
+        runtime_checked(rollback->runtime, false, RUNTIME_NO_BACKUP, text);
 }
 
 /* A plain restart is never refused for want of a backup, even if the version's folder has changed. */
@@ -377,8 +379,8 @@ static bool must_back_up(const struct rollback *rollback)
         return job->step == STEP_REINIT && !job->back && get_home(rollback);
     return job->step == STEP_REINIT && !rollback->returns &&
            rollback->config->facts->backup != RUNTIME_BACKUP_NONE &&
-           changes_version(rollback, job->target) &&
-           (keeps_settings || are_backups_wanted(rollback));
+           rollback_changes_version(rollback, job->target) &&
+           (keeps_settings || rollback_makes_backups(rollback));
 }
 
 /* Continues with the driver's step after the backup, or fails the step if a required backup could not be made. */
@@ -390,7 +392,7 @@ static void on_copied(void *owner, bool ok, const char *text)
     if (!ok && rollback->has_noted)
         (void)save_backup_name(rollback, "");
     if (!ok && is_needed) {
-        runtime_ended(rollback->runtime, false, NO_BACKUP, text);
+        runtime_ended(rollback->runtime, false, RUNTIME_NO_BACKUP, text);
         return;
     }
     if (ok)
@@ -425,7 +427,7 @@ static void back_up_then_continue(struct rollback *rollback)
     config.precedes_patch = true;
     rollback->is_copying = true;
     rollback->has_noted =
-        !*rollback->name && !rollback->job->upgrade && are_backups_wanted(rollback);
+        !*rollback->name && !rollback->job->upgrade && rollback_makes_backups(rollback);
     if (rollback->has_noted) {
         early_backup_take_name(&rollback->ahead, rollback->last, name);
         memcpy(rollback->last, name, sizeof name);
@@ -497,7 +499,9 @@ static void restore_then_continue(struct rollback *rollback)
     config.progress = on_progress;
     rollback->is_copying = false;
     config.agent_dir = rollback->config->dir;
-    if (has_saved_settings(rollback) || !rollback->config->facts->at_height)
+    bool is_older =
+        *rollback->name && strcmp(rollback->name, rollback->config->facts->older_backup) == 0;
+    if (has_saved_settings(rollback) || !(rollback->config->facts->at_height || is_older))
         config.saved_settings = rollback->saved_settings;
     config.version =
         rollback->returns && rollback->driver->keeps_tree && *job->previous ? job->previous : NULL;

@@ -57,8 +57,15 @@ void rollback_forget(struct rollback *rollback);
  * disk. It runs at once when that state begins, or a version passes its trial. */
 void rollback_idle(struct rollback *rollback, bool idle);
 
-/* Returns whether there is a backup to return to. */
-bool rollback_has_backup(const struct rollback *rollback);
+/* Returns the name of the backup to return to, or "". */
+const char *rollback_get_backup_name(const struct rollback *rollback);
+/* Makes an earlier backup the one to return to. Returns false if that cannot be noted. */
+MUST_CHECK bool rollback_recall_backup(struct rollback *rollback, const char *name);
+
+/* Returns whether the node has a data folder, and the settings ask for backups. */
+bool rollback_makes_backups(const struct rollback *rollback);
+/* Returns whether installing `target` gives the node a different version. */
+bool rollback_changes_version(const struct rollback *rollback, const char *target);
 
 /* Returns whether the installed version's files were replaced in place: its folder differs from the
  * copy that the agent has saved for a rollback. Always false during an upgrade at a height. */

@@ -616,7 +616,17 @@ bool runtime_goes_back(const struct runtime *runtime, const struct runtime_job *
 
 bool runtime_has_backup(const struct runtime *runtime)
 {
-    return runtime->rollback && rollback_has_backup(runtime->rollback);
+    return *runtime_get_backup_name(runtime) != '\0';
+}
+
+bool runtime_makes_backups(const struct runtime *runtime)
+{
+    return runtime->rollback && rollback_makes_backups(runtime->rollback);
+}
+
+bool runtime_changes_version(const struct runtime *runtime, const char *target)
+{
+    return runtime->rollback && rollback_changes_version(runtime->rollback, target);
 }
 
 const char *runtime_version(const struct runtime *runtime)

@@ -73,6 +73,9 @@
 #define RUNTIME_WORD_MAX 80
 #define RUNTIME_COMMAND_MAX 12000 /* a few paths */
 
+#define RUNTIME_NO_BACKUP                                                                          \
+    "nothing is installed without a backup of the data (process.backups = 0: none is made): %s"
+
 /* Which backup an installation gets. */
 enum runtime_backup {
     RUNTIME_BACKUP_NEW,
@@ -89,12 +92,15 @@ struct runtime_facts {
     uint32_t attempt; /* from 1: failures so far and one, with a version on trial its exits */
     bool plain; /* the program that is installed next is known to have no command `pre-upgrade` */
     bool trial; /* a version is on trial: a STOP does not forget the one before it */
-    bool is_given_up; /* and it has failed: a further one does not get its data */
-    bool at_height;   /* the steps are an upgrade's, from which nothing returns by itself */
+    bool is_given_up;                  /* and it has failed: a further one does not get its data */
+    char on_trial[RUNTIME_TARGET_MAX]; /* its name, or "" */
+    bool at_height; /* the steps are an upgrade's, from which nothing returns by itself */
     enum backup_health health;     /* of the node, before it was stopped */
     bool is_switch;                /* the step is one of the switch at a height, */
     char plan[RUNTIME_TARGET_MAX]; /* for this upgrade; "" if it only restarts the node */
     enum runtime_backup backup;
+    /* The backup from before a patch that is being undone after its trial, or "". It is kept, and returns without its settings. */
+    char older_backup[RUNTIME_WORD_MAX];
     bool is_restart;   /* the step only restarts the node: it has no target, and forgets nothing */
     bool is_migrating; /* the version on trial is busy, and has not opened its RPC yet */
     bool is_switch_unproven; /* the version of an upgrade's height has not succeeded yet */
@@ -195,6 +201,13 @@ void runtime_stop_at_once(struct runtime *runtime);
 
 /* Forgets the previous version, with its settings and the name of its backup. The target stays. */
 MUST_CHECK bool runtime_forget_way_back(struct runtime *runtime, struct fault *fault);
+/* Makes this version and this backup the way back again. Returns false if that cannot be noted. */
+MUST_CHECK bool runtime_recall_way_back(struct runtime *runtime, const char *previous,
+                                        const char *backup);
+/* Returns the name of the backup to return to, or "". */
+const char *runtime_get_backup_name(const struct runtime *runtime);
+bool runtime_makes_backups(const struct runtime *runtime);
+bool runtime_changes_version(const struct runtime *runtime, const char *target);
 /* Returns the previous version, or else the present one, as runtime_upgrade() takes it. */
 const char *runtime_way_back(const struct runtime *runtime);
 

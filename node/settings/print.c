@@ -133,6 +133,11 @@ void settings_save(const struct settings *settings, bool whole, FILE *out)
     }
 }
 
+const char *settings_get_spelling(const struct settings *settings, enum setting setting)
+{
+    return settings->values[setting].text;
+}
+
 void settings_show(const struct settings *settings, enum setting setting, FILE *out)
 {
     const struct setting_row *row = setting_row(setting);

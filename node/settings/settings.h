@@ -257,6 +257,8 @@ void settings_save(const struct settings *settings, bool whole, FILE *out);
 
 /* "limits.hours = 22:00-04:00", without secrets and without a line break. */
 void settings_show(const struct settings *settings, enum setting setting, FILE *out);
+/* Returns a value of any kind as it was written, or NULL. */
+const char *settings_get_spelling(const struct settings *settings, enum setting setting);
 
 /* Returns whether any user might have put this there: others can write to its folder, and it is not ours, root's or that folder's owner's. */
 bool settings_is_planted(const char *path);

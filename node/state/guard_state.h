@@ -125,8 +125,23 @@ enum trial_stage {
     TRIAL_RETURNING, /* it is given up, and the previous one is not back yet */
 };
 
-/* The stored state of a version's trial. It outlasts turns, maintenances and restarts of the
- * agent. */
+/* What the latest patch that has passed its trial has replaced (guard/way_back.c). */
+struct way_back {
+    enum way_back_stage {
+        WAY_BACK_NONE,
+        WAY_BACK_OPEN,
+        WAY_BACK_TAKEN,
+        WAY_BACK_RESTORING,
+        WAY_BACK_USED,
+        WAY_BACK_CLOSED, /* by an upgrade */
+    } stage;
+    char patch[RUNTIME_TARGET_MAX];
+    char previous[RUNTIME_TARGET_MAX]; /* "": only the operator's commands know it */
+    char backup[RUNTIME_WORD_MAX];
+    uint64_t era;
+};
+
+/* The stored state of a version's trial. It outlasts turns, maintenances and restarts of the agent. */
 struct trial_record {
     enum trial_stage stage;
     char version[RUNTIME_TARGET_MAX]; /* "" for a plain restart */
@@ -150,6 +165,7 @@ struct trial_record {
     bool has_switched;    /* the latest version that the agent knows of was installed at a height */
     uint64_t switched_to; /* a hash of that version's name */
     char failed[GUARD_FAILED_MAX][RUNTIME_TARGET_MAX]; /* versions, the latest first */
+    struct way_back way_back;
 };
 
 struct guard_trial {

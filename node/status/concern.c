@@ -8,6 +8,7 @@
 #include "node/base/json_value.h"
 #include "node/status/follower.h"
 #include "node/status/status.h"
+#include "node/notify/brief.h"
 /* --- collecting --- */
 
 /* Sorts the concerns, the most urgent first. Equal concerns stay in the order in which they were
@@ -78,11 +79,15 @@ static void add_remedy(json_t *object, const struct shell_line *remedy)
 static json_t *build_concern_json(const struct concern *concern)
 {
     static const char *const whose[] = {"validator", "upgrade", "network"};
-    json_t *object = json_pack(
-        "{s:s, s:s, s:s, s:o, s:o}", "kind", message_kind_name(concern->kind), "whose",
-        whose[concern->whose], "level", message_level_name(concern->level), "since",
-        agent_time_json((struct instant){concern->since_ms}), "text", json_text(concern->text));
+    char text[MESSAGE_TEXT_MAX];
+    memcpy(text, concern->text, sizeof text);
+    brief_move_command_up(text, &concern->remedy, BRIEF_WORDS_MAX, NULL);
+    json_t *object =
+        json_pack("{s:s, s:s, s:s, s:o, s:o}", "kind", message_kind_name(concern->kind), "whose",
+                  whose[concern->whose], "level", message_level_name(concern->level), "since",
+                  agent_time_json((struct instant){concern->since_ms}), "text", json_text(text));
     add_remedy(object, &concern->remedy);
+    json_set(object, "about", json_text(concern->about));
     return object;
 }
 

@@ -156,6 +156,17 @@ bool target_check_fits(const struct agent *agent, const char *target, struct fau
     return !target_is_awaited(agent) || versions_check_image_matters(agent, fault);
 }
 
+bool target_is_rolling(const struct agent *agent, const char *target)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    const struct query_plan *plan = plan_find_latest(agent);
+    for (uint32_t i = 0; i < facts->ballot_count; i++)
+        if (is_version_of_plan(agent, facts->ballots[i].plan.name, target))
+            plan = &facts->ballots[i].plan;
+    return plan && plan_get_method(plan) == METHOD_ROLLING &&
+           is_version_of_plan(agent, plan->name, target);
+}
+
 bool target_is_awaited(const struct agent *agent)
 {
     return supervised_awaits_target(agent);

@@ -24,6 +24,9 @@ MUST_CHECK bool target_check_fits(const struct agent *agent, const char *target,
  * That needs no turn. */
 bool target_is_awaited(const struct agent *agent);
 
+/* Returns whether `target` is the version of a plan that the nodes install in turns. */
+bool target_is_rolling(const struct agent *agent, const char *target);
+
 /* Has `target` installed at once for the upgrade that waits for it. */
 MUST_CHECK bool target_request(struct agent *agent, const char *target, struct fault *fault);
 

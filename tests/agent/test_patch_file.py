@@ -1,4 +1,4 @@
-"""Patches a validator of a devnet with one command, and undoes that with the other one that `stagger --help` shows."""
+"""Patches a validator of a devnet with one command, and undoes that within its turn."""
 import json
 import unittest
 
@@ -22,5 +22,5 @@ class Patch(unittest.TestCase):
         net.hand("program", str(binary), "--software", "v0.4.14")
         self.assertTrue(json.loads(world.run(0, f"stagger reboot --to v2 --file {binary} --json").stdout)["ok"])
         poll(lambda: world.status()["runtime"]["installed"] == "v2", "v2 is installed", PATIENCE_S, 0.3)
-        self.assertEqual(world.run(0, "stagger cancel --restore").returncode, 0)
+        self.assertEqual(world.run(0, "stagger rollback --wait").returncode, 0)
         poll(lambda: world.status()["runtime"]["installed"] == "genesis", "the previous version is back", PATIENCE_S, 0.3)

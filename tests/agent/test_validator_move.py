@@ -136,7 +136,7 @@ class Move(unittest.TestCase):
         old.configure()
         self.addCleanup(self.end, old, new)
         old.does("systemctl enable --now stagger")
-        poll(lambda: re.search(rf"IDLE: in the set and signing\n(?s:.*) {count} of {count} ", old.does("stagger status || true")),
+        poll(lambda: re.search(rf"state +in the set and signing\n(?s:.*) {count} of {count} ", old.does("stagger status || true")),
              "the validator signs on the old host, and all others do")
         return net, old, new
 

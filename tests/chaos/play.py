@@ -112,6 +112,8 @@ async def tell_story(story: Story, host: Host) -> None:
         if "kill" in step and all(kill.done() for kill in kills):
             kills.append(host.processes.start_task(kill_at_work(host, **step["kill"])))
         tasks.append(host.processes.start_task(STEPS[step["do"]].run(host, **arguments)))
+        if STEPS[step["do"]].is_awaited:
+            await asyncio.wait_for(tasks[-1], 6 * STEPS_PATIENCE_S)
     await wait_until(lambda: all(task.done() for task in tasks), STEPS_PATIENCE_S, every_s=3)
     ended_at = now()
     await wait_until(lambda: has_settled(host, ended_at), 2 * PARTIAL_SIGNER_S, every_s=OBSERVE_S)

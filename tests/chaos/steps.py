@@ -21,6 +21,7 @@ from .moments import kill_agent_at
 from .network import UPGRADE_NAME
 from .skip import follow_skip
 from .spare import let_spare_sign
+from .undo import TASKS, compare_dry_runs, roll_back
 
 Drawn = dict[str, Any]
 COMMANDS = ("reboot", "reboot --expected 1m", "reboot --expected 1m --wait", "reboot --end-maintenance", "reboot --cancel", "cancel", "cancel",
@@ -146,7 +147,7 @@ async def maintain(host: Host, work: str, choice: int, seconds: float, end: str)
 
 
 async def work_without_agent(host: Host, work: str, choice: int, seconds: float, starts_node: bool) -> None:
-    """OPERATOR.md, "The new version has ruined the data"."""
+    """OPERATOR.md, "The data are ruined"."""
     async with host.hands:
         await host.agent.stop()
         if await host.stop_node_by_hand() and host.is_up and not host.agent.service.process:
@@ -313,6 +314,7 @@ class StepKind:
     choices: dict[str, Sequence[Any]] = field(default_factory=dict)  # the first of each is the plainest
     draws_version: bool = False
     chains: tuple[str, ...] = ()  # on which it can happen; none: on all
+    is_awaited: bool = False  # the story continues only after its end
 
 
 SELDOM = (False, False, False, False, True)
@@ -352,5 +354,7 @@ STEPS = {
     "kill the agent at": StepKind(kill_agent_at, 0, {"moment": ("",)}),
     "skip an upgrade": StepKind(skip_upgrade, 0, {"behaviour": ("exits early", "exits early", "hangs", "spins"), "converts_data": SELDOM,
                                                   "way": ("by hand", "with stagger"), "seconds": (10, 120)}, chains=("dcl", "cosmos")),
+    "roll back": StepKind(roll_back, 0, {"options": ("--expected 1m", "--expected 1m --restore")}),
+    "compare dry runs": StepKind(compare_dry_runs, 0, {"task": tuple(TASKS)}, is_awaited=True),
     "do nothing": StepKind(let_time_pass, 0),
 }

@@ -238,6 +238,23 @@ def draw_further_story(seed: int) -> Story:
     return Story(host, [step | {"kill": step["kill"] | {"whole_host": True}} if "kill" in step else step for step in subject.steps])
 
 
+def draw_dry_run_story(seed: int) -> Story:
+    """Returns each task with each driver, in 16 seeds. The chains take turns."""
+    row, column = divmod(seed % 16, 4)
+    task = STEPS["compare dry runs"].choices["task"][row]
+    chains = ("dcl", "cosmos") if task == "upgrade" else ("kira", "dcl", "cosmos")
+    return Story({"chain": chains[(row + column) % len(chains)], "driver": tuple(HOST_DIMENSIONS["driver"])[column]},
+                 [{"do": "compare dry runs", "after": "time", "wait": 0, "task": task}])
+
+
+def draw_rollback_story(seed: int) -> Story:
+    """A patch is undone during or after its trial, and accidents follow."""
+    chance, story = random.Random(f"{seed} rollback"), draw_general_story(seed)
+    patch = {"do": "insist on a version", "after": "time", "wait": 0, "version": {"behaviour": "good", "converts_data": chance.random() < 0.3}}
+    undo = {"do": "roll back", "after": "start", "wait": chance.choice((1, 60, 480, 480)), "options": chance.choice(STEPS["roll back"].choices["options"])}
+    return Story(story.host, [patch, undo, *story.steps[1:3]])
+
+
 # Seeds whose stories concentrate on one subject. All others get a general story.
 SUBJECTS: dict[range, Callable[[int], Story]] = {
     range(2001, 2101): draw_agreed_story,
@@ -248,6 +265,8 @@ SUBJECTS: dict[range, Callable[[int], Story]] = {
     range(2501, 2601): draw_restart_story,
     range(2601, 3001): draw_further_story,
     range(3301, 3341): draw_order_story,
+    range(3341, 3357): draw_dry_run_story,
+    range(3357, 3401): draw_rollback_story,
 }
 
 

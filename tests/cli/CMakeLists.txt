@@ -57,10 +57,10 @@ endif()
 
 # --- what the pages tell people to copy ---
 
-stagger_pytest(test_docs command 600 test_docs.py EXCEPT FirstAgent)
-stagger_pytest(test_docs_first_agent devnet 600 test_docs.py ONLY FirstAgent PROPERTIES ${devnet_ports})
+stagger_pytest(test_docs command 600 test_docs.py)
 
 # --- what was released, where $STAGGER_SHARED has it ---
 
 stagger_pytest(test_released command 300 test_released.py EXCEPT GoingOn Consumer)
 stagger_pytest(released_goes_on long 900 test_released.py ONLY GoingOn Consumer PROPERTIES ${devnet_ports})
+stagger_pytest(test_check run 900 test_check.py)

@@ -1,9 +1,8 @@
 """Tries the examples in the documentation: every `stagger ...` line against --help, settings against --check-config and
 --print-config, the service unit, scripts against a mock agent, and the example signer.
 
-Only the class FirstAgent, the README's first agent, needs a devnet. The others do not wait for time to pass.
+None of them needs a devnet, or waits for time to pass.
 """
-import contextlib
 import functools
 import glob
 import json
@@ -92,19 +91,10 @@ class Help(unittest.TestCase):
         return re.findall(r"(?m)^  ([a-z][a-z-]*) ", read_help(*family or ("--help", "--all")))
 
     def test_the_overview_fits_a_screen_and_names_every_command(self):
-        screen, terminal = os.openpty()
-        subprocess.run([STAGGER, "--help"], stdout=terminal, check=True)
-        os.close(terminal)
-        lines = []
-        with open(screen, encoding="utf-8") as shown, contextlib.suppress(OSError):  # a closed terminal ends with EIO
-            while line := shown.readline():
-                lines.append(line.rstrip())
+        lines = read_help().splitlines()
         self.assertLess(len(lines), 24)
         self.assertLessEqual(max(map(len, lines)), 80)
         self.assertEqual(set(self.list_commands()) - set(re.findall(r"[a-z-]+", " ".join(lines))), {"update-genesis", "rollback-genesis"})
-
-    def test_a_pipe_gets_the_whole_list(self):
-        self.assertEqual(read_help(), read_help("--help", "--all"))
 
     def test_every_command_has_examples_whose_options_it_lists(self):
         for name in self.list_commands():
@@ -254,16 +244,7 @@ class Scripts(Case):
         asked, told = self.play(script)
         self.assertEqual(asked, [{"command": "pause", "reason": "a new disk", "expected_ms": 1200000, "wait": True},
                                  {"command": "unpause", "wait": True}])
-        self.assertEqual(told, ["systemctl stop node.service", "systemctl start node.service"])
-
-    def test_instead_of(self):
-        rows = re.findall(r"^\| .* \| `(\w+)` \| `(.*)` \|$", read_section("node/guide/OPERATOR.md", "## Maintenance"), re.MULTILINE)
-        self.assertEqual([driver for driver, _ in rows], ["systemd", "docker", "command"])
-        for driver, line in rows:
-            with self.subTest(line):
-                asked, told = self.play(line)
-                self.assertEqual([request["command"] for request in asked], ["reboot"])
-                self.assertEqual(told, ["docker compose pull"] if driver == "docker" else [])
+        self.assertEqual(told, [])  # the node's own unit would start a second signer
 
 
 class Signer(Case):
@@ -277,29 +258,3 @@ class Signer(Case):
         for sequence in range(8):
             self.succeeds(["tx", "pause", "--offline", "--chain-id", "a-1", "--account-number", "1", "--sequence", str(sequence),
                            "--fee", "100ukex", "--timeout-height", "9", "--signer", os.path.abspath("signer")])
-
-
-class FirstAgent(Case):
-    """Runs the README's two code blocks for a first agent, as if in two terminals."""
-
-    def test_it_runs(self):
-        first, second = find_code_blocks(read_section("README.md", "## A first agent"))
-        os.mkdir("bin")
-        os.symlink(STAGGER, "bin/stagger")
-        env = {**os.environ, "PATH": f"{os.getcwd()}/bin:{os.environ['PATH']}"}
-        one = subprocess.Popen(["sh", "-eu", "-c", first.replace("&& stagger run", "&& exec stagger run")], env=env,
-                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-        try:
-            for line in one.stdout:     # wait until it listens on its socket
-                if "started without a journal" in line:
-                    break
-            done = subprocess.run(["sh", "-eu", "-c", second], env=env, cwd="mynet", stdout=subprocess.PIPE,
-                                  stderr=subprocess.STDOUT, text=True, timeout=600, check=False)
-            self.assertEqual(done.returncode, 0, done.stdout)
-            for part in (" of 7 ", "out of the set", "in the set"):
-                self.assertIn(part, done.stdout)
-        finally:
-            one.terminate()
-            one.communicate()
-            subprocess.run([STAGGER, "devnet", "stop", "--dir", "mynet"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
-                           check=False)

@@ -203,11 +203,32 @@ class Slow(Case):
             try:
                 browser.open(process.stdout.readline().strip())
                 browser.until("document.title.includes('All 2 nodes are fine')")
-                self.assertRegex(browser.evaluate("document.body.innerText"), r"Version v1.5.2. Upgrade <i>v2 at height 500, about .*: ready")
+                self.assertRegex(browser.evaluate("document.body.innerText"), r"v1.5.2\s.*\sready for <i>v2 at 500, about ")
                 self.mocks.change(urls[1], HANGS)
                 browser.until("document.title.includes('1 of 2 nodes needs you')")
-                self.assertRegex(browser.evaluate("document.querySelector('#agentl li').innerText"), r"(?s)^<b>anna</b>.*not answer.*not known to be ready")
+                self.assertRegex(browser.evaluate("document.querySelector('#agentl tr').innerText"), r"(?s)^<b>anna</b>.*not answer.*not known to be ready")
                 self.assertEqual(browser.complaints, [])
             finally:
                 process.send_signal(signal.SIGINT)
         self.assertEqual(process.returncode, 0)
+
+    def test_twenty_nodes_and_a_roll_call_fit_a_laptop(self):
+        if not find_chromium():
+            self.skipTest("no Chromium")
+        call = {"state": "counted", "back": 35, "lacking": 32, "total": 100, "missing_count": 9, "own_vote": True,
+                "missing": [{"moniker": f"<b>late-{i}", "address": "AB" * 20, "power": 12 - i} for i in range(9)]}
+        down = concern("critical", "its node is down: " + "a long line of its log " * 9 + "; `stagger reboot` restarts it", remedy="stagger reboot")
+        urls = [self.mocks.add(answer(f"node-{i}", *[down] * (i < 3), coming=upgrade("v22", 7200, i != 4, 28400000)) | {"roll_call": call}) for i in range(20)]
+        words = [STAGGER, "watch", "--web-listen", f"127.0.0.1:{claim_ports()}", "--agent", *urls]
+        with subprocess.Popen(words, stdout=subprocess.PIPE, text=True, env=CLEAN) as process, Browser() as browser:
+            try:
+                browser.open(process.stdout.readline().strip())
+                browser.until("document.body.innerText.split('Back.').length == 21")
+                self.assertIn("35 % of the voting power is back, 32 % is lacking. Call <b>late-0 (12 %)", browser.evaluate("document.body.innerText"))
+                browser.shape(1280, 720)
+                self.assertLessEqual(browser.evaluate("document.querySelector('#fleet').getBoundingClientRect().bottom"), 720)
+                browser.shape(390)
+                self.assertLessEqual(browser.evaluate("document.documentElement.scrollWidth"), 390)
+                self.assertEqual(browser.complaints, [])
+            finally:
+                process.send_signal(signal.SIGINT)

@@ -45,7 +45,7 @@ class Debian(unittest.TestCase):
     def test_what_an_agent_wrote_goes(self):
         """A purge removes every file of agent.dir that the manual lists."""
         table = (SOURCE / "node/guide/AGENT.md").read_text().partition("## Files in `agent.dir`")[2].partition("\n## ")[0]
-        names = [name.replace("*", "1") for row in re.findall(r"^\| (`.*?) \|", table, re.MULTILINE) for name in re.findall(r"`(.+?)`", row)]
+        names = [name.replace("*", "1") for row in re.findall(r"^\|(`.*?)\|", table, re.MULTILINE) for name in re.findall(r"`(.+?)`", row)]
         self.assertIn("upgrades.json", names)
         with Scratch() as root:
             root.run("dpkg", "-i", self.deb)

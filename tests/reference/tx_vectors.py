@@ -369,7 +369,7 @@ def run_command(stagger, job):
 def has_command(stagger):
     if not stagger or not os.path.exists(stagger):
         return False
-    done = subprocess.run([stagger, "--help"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True,
+    done = subprocess.run([stagger, "--help", "--all"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True,
                           check=False)
     return any(line.split()[:1] == ["tx"] for line in done.stdout.splitlines())
 

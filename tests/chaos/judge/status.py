@@ -119,7 +119,15 @@ def list_false_all_clears(history: History) -> Violations:
             yield Violation(command.ended_at, "`backup restore` has succeeded, and the data are not whole")
 
 
+def list_late_commands(history: History) -> Violations:
+    for status in history.statuses:
+        for concern in status.answer.get("concerns", []):
+            if "about" in concern and "remedy" in concern and len(concern["text"].partition(concern["remedy"])[0].rstrip("(`").split()) > 40:
+                yield Violation(status.at, "an alert has more than 40 words before its command", concern["text"])
+
+
 def check_true_status(history: History) -> Violations:
+    yield from list_late_commands(history)
     for find in (find_false_calm, find_missing_alarm, find_false_role, find_false_restore, find_false_roll_call):
         yield from list_lasting_faults(history, find)
     yield from list_false_all_clears(history)

@@ -1,0 +1,412 @@
+/* `stagger check` (check.h). */
+#include "node/command/check.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "node/backup/backup.h"
+#include "node/base/disk.h"
+#include "node/base/rights.h"
+#include "node/chain/session.h"
+#include "node/command/control.h"
+#include "node/driver/driver.h"
+#include "node/driver/remedy.h"
+#include "node/home/places.h"
+#include "node/notify/receiver.h"
+#include "node/state/record_file.h"
+
+#define COMMAND "check"
+
+enum result { RESULT_NONE, RESULT_OK, RESULT_NOTE, RESULT_UNKNOWN, RESULT_WARNING, RESULT_FAILED };
+
+static const char *const result_names[] = {"unknown", "ok", "note", "unknown", "warning", "FAILED"};
+
+/* The command is for a finding that names none. */
+static const struct {
+    const char *name, *command;
+} topics[TOPIC_COUNT] = {
+    [TOPIC_SETTINGS] = {"settings", "stagger setup"},
+    [TOPIC_RIGHTS] = {"rights", "stagger setup --tighten"},
+    [TOPIC_AGENT] = {"agent", "stagger status"},
+    [TOPIC_NODE] = {"node", "stagger status"},
+    [TOPIC_PEERS] = {"peers", "stagger chain status"},
+    [TOPIC_KEY] = {"key", "stagger setup"},
+    [TOPIC_BACKUP] = {"backup", "stagger setup --process-backup-dir DIR"},
+    [TOPIC_ALERTS] = {"alerts", "stagger notify --test"},
+    [TOPIC_GROUP] = {"group", "stagger setup --group-members URLS"},
+    [TOPIC_UPGRADE] = {"upgrade", "stagger upgrade status"},
+};
+
+struct host_check {
+    const char *report_path;
+    FILE *report;
+    bool is_json;
+    struct finding {
+        enum result result;
+        char text[MESSAGE_TEXT_MAX];
+        uint32_t problems; /* in the settings */
+    } findings[TOPIC_COUNT];
+};
+
+/* Keeps the finding if it is the topic's worst so far. */
+__attribute__((format(printf, 4, 5))) static void add_finding(struct host_check *check,
+                                                              enum check_topic topic,
+                                                              enum result result,
+                                                              const char *format, ...)
+{
+    struct finding *finding = &check->findings[topic];
+    va_list arguments;
+    if (result <= finding->result)
+        return;
+    finding->result = result;
+    va_start(arguments, format);
+    (void)vsnprintf(finding->text, sizeof finding->text, format, arguments);
+    va_end(arguments);
+}
+
+/* --- what the agent knows --- */
+
+static enum check_topic find_topic(const json_t *concern)
+{
+    const char *about = in_text(concern, "about");
+    if (strcmp(in_text(concern, "whose"), "upgrade") == 0 ||
+        strcmp(in_text(concern, "kind"), "proposal") == 0)
+        return TOPIC_UPGRADE;
+    if (strcmp(about, "key") == 0 || strcmp(about, "elsewhere") == 0)
+        return TOPIC_KEY;
+    if (strcmp(about, "group") == 0)
+        return TOPIC_GROUP;
+    if (strcmp(about, "journal") == 0 || strcmp(in_text(concern, "kind"), "care") == 0)
+        return TOPIC_AGENT;
+    return strcmp(in_text(concern, "whose"), "network") == 0 ? TOPIC_PEERS : TOPIC_NODE;
+}
+
+static void check_concerns(struct host_check *check, const json_t *concerns)
+{
+    static const enum result results[] = {[MESSAGE_INFO] = RESULT_NOTE,
+                                          [MESSAGE_WARNING] = RESULT_WARNING,
+                                          [MESSAGE_ERROR] = RESULT_FAILED,
+                                          [MESSAGE_CRITICAL] = RESULT_FAILED};
+    const json_t *concern;
+    size_t index;
+    json_array_foreach(concerns, index, concern) add_finding(
+        check, find_topic(concern), results[message_parse_level(in_text(concern, "level"))], "%s",
+        in_text(concern, "text"));
+}
+
+static void check_members(struct host_check *check, const json_t *group)
+{
+    const json_t *members = json_object_get(group, "members"), *member;
+    size_t index;
+    if (members)
+        add_finding(check, TOPIC_GROUP, RESULT_OK, "all %zu members are healthy",
+                    json_array_size(members));
+    json_array_foreach(members, index, member)
+    {
+        const char *state = in_text(member, "state");
+        if (strcmp(state, "healthy") != 0)
+            add_finding(check, TOPIC_GROUP,
+                        strcmp(state, "trial") == 0 ? RESULT_NOTE : RESULT_WARNING,
+                        "a member is not ready: %s %s; run `stagger check` on its host",
+                        in_text(member, *in_text(member, "name") ? "name" : "url"),
+                        in_text(member, "text"));
+    }
+}
+
+/* Returns the agent's status, or NULL if it does not answer. */
+static json_t *check_agent(struct host_check *check, const struct settings *settings)
+{
+    struct fault fault;
+    json_t *status;
+    if (control_status(settings, COMMAND, &status, &fault) != CONTROL_HEARD) {
+        add_finding(check, TOPIC_AGENT, RESULT_FAILED, "%s", fault.text);
+        return NULL;
+    }
+    const json_t *upgrade = json_object_get(status, "upgrade");
+    bool is_ready = *in_text(status, "state") != '\0';
+    add_finding(check, TOPIC_AGENT, is_ready ? RESULT_OK : RESULT_NOTE, "%s",
+                in_text(status, "state_sentence"));
+    if (in_bool(status, "held"))
+        add_finding(check, TOPIC_AGENT, RESULT_NOTE,
+                    "turns are on hold: `stagger unhold` allows them");
+    check_concerns(check, json_object_get(status, "concerns"));
+    check_members(check, json_object_get(status, "group"));
+    if (json_is_object(upgrade))
+        add_finding(check, TOPIC_UPGRADE, *in_text(upgrade, "needs") ? RESULT_WARNING : RESULT_OK,
+                    "%s", in_text(upgrade, "text"));
+    else if (*in_text(status, "proposals_trouble"))
+        add_finding(check, TOPIC_UPGRADE, RESULT_UNKNOWN, "proposals cannot be read: %s",
+                    in_text(status, "proposals_trouble"));
+    else if (json_object_get(status, "head"))
+        add_finding(check, TOPIC_UPGRADE, RESULT_OK, "no upgrade is scheduled");
+    if (json_is_false(json_object_get(status, "validator")))
+        add_finding(check, TOPIC_KEY, RESULT_OK, "this node is not a validator");
+    else if (*in_text(status, "address"))
+        add_finding(check, TOPIC_KEY, RESULT_OK,
+                    "that of validator %.8s; it is not seen to sign elsewhere",
+                    in_text(status, "address"));
+    return status;
+}
+
+/* --- what the node says --- */
+
+static void check_peers(struct host_check *check, struct session *session)
+{
+    struct fault fault = {"its answer cannot be read"};
+    json_t *result = session_call(session, "net_info", NULL, 0, NULL, &fault);
+    json_t *ids = result ? reply_list_peer_ids(result) : NULL;
+    if (!ids)
+        add_finding(check, TOPIC_PEERS, RESULT_UNKNOWN, "the node does not list them: %s",
+                    fault.text);
+    else if (json_array_size(ids) == 0)
+        add_finding(
+            check, TOPIC_PEERS, RESULT_FAILED,
+            "the node has none: check persistent_peers in its config.toml, then `stagger reboot`");
+    else
+        add_finding(check, TOPIC_PEERS, RESULT_OK, "the node has %zu", json_array_size(ids));
+    json_decref(ids);
+    json_decref(result);
+}
+
+/* A node that the agent has taken down must not be started by hand. */
+static void report_silent_node(struct host_check *check, const struct settings *settings,
+                               const json_t *agent, const char *why)
+{
+    if (strcmp(in_text(agent, "errand"), "maintenance") == 0)
+        add_finding(check, TOPIC_NODE, RESULT_WARNING,
+                    "it is down for maintenance: `stagger unpause` ends that");
+    else
+        add_finding(check, TOPIC_NODE, RESULT_FAILED, "it does not answer: %s; %s", why,
+                    agent ? "`stagger status` shows why" : remedy_advise_log(settings).text);
+}
+
+static void check_node(struct host_check *check, struct settings *settings, const json_t *agent)
+{
+    struct fault fault;
+    struct reply_status node;
+    struct session *session = session_open_any(COMMAND, settings, &fault);
+    json_t *result = session ? session_call(session, "status", NULL, 0, NULL, &fault) : NULL;
+    if (result && reply_status(result, &node, &fault)) {
+        add_finding(check, TOPIC_NODE, node.catching_up ? RESULT_WARNING : RESULT_OK,
+                    "%s at block %" PRId64 " of %s",
+                    node.catching_up ? "it is catching up," : "it answers,", node.latest_height,
+                    node.chain_id);
+        check_peers(check, session);
+    } else {
+        report_silent_node(check, settings, agent, fault.text);
+    }
+    json_decref(result);
+    session_close(&session);
+}
+
+/* --- the settings and the disk --- */
+
+static void on_setting_checked(void *owner, enum check_topic topic, bool is_fault, const char *line)
+{
+    struct host_check *check = owner;
+    if (strncmp(line, CHECKED_AS, strlen(CHECKED_AS)) == 0) {
+        add_finding(check, topic, RESULT_OK, "%s", line);
+        return;
+    }
+    check->findings[topic].problems++;
+    add_finding(check, topic, is_fault ? RESULT_FAILED : RESULT_NOTE, "%s", line);
+}
+
+static void check_room(struct host_check *check, const struct settings *settings)
+{
+    struct backup backup;
+    struct fault fault;
+    char room[FAULT_MAX];
+    uint32_t count = 0;
+    if (!place_home(settings) || !runtime_driver(settings)->starts)
+        add_finding(check, TOPIC_BACKUP, RESULT_NOTE,
+                    "none is made without process.home and a driver: `stagger setup` finds them");
+    else if (backup_count(settings, &count, &fault) && count == 0)
+        add_finding(check, TOPIC_BACKUP, RESULT_NOTE,
+                    "none is made: `stagger setup --process-backups 2` keeps two");
+    else if (!backup_open(&backup, settings, &fault) ||
+             (*backup.data && !backup_measure(&backup, room, sizeof room, &fault)))
+        add_finding(check, TOPIC_BACKUP, RESULT_FAILED, "none can be made: %s", fault.text);
+    else
+        add_finding(check, TOPIC_BACKUP, RESULT_OK, "%s",
+                    *backup.data ? room : "the node has no data yet");
+}
+
+static void check_alerts(struct host_check *check, const struct settings *settings)
+{
+    struct receivers receivers;
+    if (receivers_read(&receivers, settings) > 0)
+        add_finding(check, TOPIC_ALERTS, RESULT_OK,
+                    "a receiver is set; `stagger notify --test` sends it a message");
+    else
+        add_finding(
+            check, TOPIC_ALERTS, RESULT_NOTE,
+            "no one is notified: `stagger setup --notify-slack FILE`, with a webhook's URL in that file");
+    receivers_clear(&receivers);
+}
+
+static void check_settings(struct host_check *check, const struct settings *settings)
+{
+    const struct runtime_driver *driver = runtime_driver(settings);
+    bool is_unnamed;
+    const char *file = settings_file(settings, &is_unnamed);
+    if (driver->reinit && !settings_given(settings, driver->reinit))
+        add_finding(
+            check, TOPIC_SETTINGS, RESULT_NOTE,
+            "nothing installs a patch: set %s.reinit, or let the agent run the node with `stagger setup --runtime process`",
+            driver->name);
+    (void)check_config_as_agent(settings, on_setting_checked, check);
+    add_finding(check, TOPIC_SETTINGS, RESULT_OK, "%s, with the driver %s", file ? file : "no file",
+                driver->name);
+    add_finding(check, TOPIC_RIGHTS, RESULT_OK, "the agent can use its folders");
+    if (!settings_given(settings, SETTING_GROUP_MEMBERS))
+        add_finding(check, TOPIC_GROUP, RESULT_OK, "this node has no group");
+    check_room(check, settings);
+    check_alerts(check, settings);
+}
+
+/* --- the lines --- */
+
+static json_t *build_line(const struct host_check *check, enum check_topic topic)
+{
+    const struct finding *finding = &check->findings[topic];
+    char text[MESSAGE_TEXT_MAX + 200], command[80] = "", more[80] = "";
+    if (finding->result > RESULT_OK && !strchr(finding->text, '`'))
+        snprintf(command, sizeof command, ": `%s`", topics[topic].command);
+    if (finding->problems > 1)
+        snprintf(more, sizeof more, " (`stagger run --check-config` has %" PRIu32 " more)",
+                 finding->problems - 1);
+    snprintf(text, sizeof text, "%s%s%s",
+             finding->result == RESULT_NONE
+                 ? "not checked: fix the lines above, and run `stagger check` again"
+                 : finding->text,
+             command, more);
+    return json_pack("{s:s, s:s, s:o}", "topic", topics[topic].name, "result",
+                     result_names[finding->result], "text", json_hide_secrets(text));
+}
+
+/* --- the report --- */
+
+/* Opens the file while the command still has its caller's rights. */
+static int open_report(struct command_call *call)
+{
+    struct host_check *check = call->wishes;
+    if (!check->report_path)
+        return COMMAND_DONE;
+    int file =
+        open(check->report_path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
+    check->report = file < 0 ? NULL : fdopen(file, "w");
+    return check->report ? COMMAND_DONE
+                         : command_fail(call, COMMAND_USAGE, "--report: %.200s: %s",
+                                        check->report_path, strerror(errno));
+}
+
+static void close_report(void *wishes)
+{
+    const struct host_check *check = wishes;
+    if (check->report)
+        (void)fclose(check->report);
+}
+
+/* Adds the agent's record, and its latest decisions if it runs. */
+static void add_agents_history(const struct settings *settings, json_t *facts)
+{
+    const char *dir = settings_text(settings, SETTING_AGENT_DIR);
+    json_t *explanation = NULL;
+    const struct control_talk talk = {
+        .command = COMMAND, .settings = settings, .kept = &explanation};
+    if (json_object_get(facts, "status"))
+        (void)control_talk(&talk, json_pack("{s:s}", "command", "explain"));
+    json_object_update_new(facts, json_pack("{s:O*, s:o*, s:o*}", "log",
+                                            json_object_get(explanation, "said"), "owner",
+                                            record_load_part(dir, RECORD_OWNER), "trial",
+                                            record_load_part(dir, RECORD_TRIAL)));
+    json_decref(explanation);
+}
+
+static bool write_report(struct command_call *call, json_t *facts)
+{
+    const struct host_check *check = call->wishes;
+    json_t *report = check_build_report(call->settings, json_incref(facts));
+    bool is_written = json_dumpf(report, check->report, JSON_INDENT(2)) == 0 &&
+                      fputc('\n', check->report) != EOF && fflush(check->report) == 0;
+    json_decref(report);
+    if (is_written)
+        stderr_say(COMMAND, "the report is in %s", check->report_path);
+    return is_written ||
+           fault_set(&call->fault, "--report: %.200s: %s", check->report_path, strerror(errno));
+}
+
+/* --- the command --- */
+
+/* Returns the facts for a report. The settings come last, as root is given up for them. */
+static json_t *check_host(struct host_check *check, const struct command_call *call)
+{
+    if (*call->unread.text) {
+        add_finding(check, TOPIC_SETTINGS, RESULT_FAILED, "they cannot be read: %s%s",
+                    call->unread.text,
+                    strchr(call->unread.text, '`') ? "" : "; correct that, then `stagger check`");
+        return json_object();
+    }
+    json_t *facts = json_pack("{s:o*}", "status", check_agent(check, call->settings));
+    if (check->report)
+        add_agents_history(call->settings, facts);
+    check_node(check, call->settings, json_object_get(facts, "status"));
+    check_settings(check, call->settings);
+    return facts;
+}
+
+static int run_check(struct command_call *call)
+{
+    struct host_check *check = call->wishes;
+    json_t *facts = check_host(check, call), *lines = json_array();
+    bool is_well = true;
+    json_set(facts, "checks", lines);
+    for (enum check_topic topic = 0; topic < TOPIC_COUNT; topic++) {
+        json_t *line = build_line(check, topic);
+        json_array_append_new(lines, line);
+        is_well &= check->findings[topic].result != RESULT_FAILED;
+        if (!check->is_json)
+            print_line(stdout, "%-8s %-8s %s", in_text(line, "topic"), in_text(line, "result"),
+                       in_text(line, "text"));
+    }
+    if (check->is_json)
+        json_print(json_pack("{s:b, s:O}", "ok", is_well, "checks", lines));
+    (void)fflush(stdout);
+    bool is_written = !check->report || write_report(call, facts);
+    json_decref(facts);
+    return is_well && is_written ? COMMAND_DONE : COMMAND_FAILED;
+}
+
+static struct command_needs list_needs(const struct command_call *call)
+{
+    (void)call;
+    return (struct command_needs){.backups = true};
+}
+
+static const struct command_option options[] = {
+    {"report", "FILE",
+     "also write what a bug report needs; it has no key, URL, path or command of yours",
+     offsetof(struct host_check, report_path), .take = take_filled},
+    {"json", NULL, "print JSON", .at = offsetof(struct host_check, is_json)},
+    {0}};
+
+static const struct command_input input = {.options = options,
+                                           .settings = control_settings,
+                                           .wishes = sizeof(struct host_check),
+                                           .clear = close_report,
+                                           .reports_unread = true,
+                                           .rights = COMMAND_AS_AGENT,
+                                           .list_needs = list_needs,
+                                           .run_before = open_report};
+
+const struct command command_check = {
+    COMMAND,
+    "Goes through this host once: settings, rights, agent, node, peers, key, room for a backup, alerts,\n"
+    "group and the next upgrade. Each has one line, with the command that helps. It changes nothing.\n"
+    "Exit status 4: a line says FAILED.",
+    run_check, .input = &input, .only_asks = true};

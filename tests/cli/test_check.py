@@ -1,0 +1,78 @@
+"""Tests the lines of `stagger check`, and that its report has none of the secrets that are planted in settings and files."""
+import json
+import re
+import subprocess
+
+import pytest
+
+from tests.runbook.world import World
+from tests.support.net import STAGGER
+
+SECRET = "hunter2secret"
+TOPICS = ["settings", "rights", "agent", "node", "peers", "key", "backup", "alerts", "group", "upgrade"]
+URL = f"http://{SECRET}:{SECRET}@127.0.0.1:9/{SECRET}"
+PLANTED = (SECRET, URL, f"{URL}?key={SECRET}", f"/{SECRET}/{SECRET}", f"{SECRET} --token {SECRET}", f"sh -c 'sudo {SECRET}'", f"'{SECRET}")
+
+
+def check(folder, settings):
+    """Returns the exit status, the lines by topic, and the report."""
+    (folder / "agent.conf").write_text(settings)
+    done = subprocess.run([STAGGER, "check", "--config", "agent.conf", "--report", "report.json"], cwd=folder, capture_output=True, text=True,
+                          stdin=subprocess.DEVNULL, check=False)
+    lines = dict(line.split(None, 1) for line in done.stdout.splitlines())
+    assert list(lines) == TOPICS, done.stderr
+    assert all(line.startswith("ok") or "`" in line for line in lines.values())
+    return done.returncode, lines, (folder / "report.json").read_text()
+
+
+def test_a_mistake_in_the_settings_has_its_line(tmp_path):
+    status, lines, _ = check(tmp_path, "[limits]\nretyr = 20s\n")
+    assert status == 4 and re.match("FAILED .*retyr", lines["settings"]) and lines["node"].startswith("unknown")
+
+
+def test_nothing_runs(tmp_path):
+    status, lines, _ = check(tmp_path, "[chain]\nnode = http://127.0.0.1:9\n[account]\nkey_file = missing\n[notify]\nslack = /missing\n")
+    assert status == 4
+    assert [topic for topic, line in lines.items() if line.startswith("FAILED")] == ["agent", "node", "key", "alerts"]
+    assert lines["upgrade"].startswith("unknown")
+    assert sorted(path.name for path in tmp_path.iterdir()) == ["agent.conf", "report.json"]
+
+
+@pytest.mark.parametrize("value", PLANTED)
+def test_no_setting_is_in_the_report(tmp_path, value):
+    names = re.findall(r"\[(\w+)\.(\w+)\]\n", subprocess.run([STAGGER, "run", "--help"], capture_output=True, text=True, check=True).stdout)
+    assert len(names) > 100
+    for section, key in names:
+        node = "" if (section, key) == ("chain", "node") else "[chain]\nnode = http://127.0.0.1:9\n"
+        if node or value != SECRET:  # which would be looked up as a host
+            assert SECRET not in check(tmp_path, f"{node}[{section}]\n{key} = {value}\n")[2], f"{section}.{key}"
+
+
+def test_a_running_agent():
+    with World("kira") as world:
+        net = world.devnet("kira", 7)
+        home, token, hook = net.home_of(0), net.home / "token", net.home / "hook"
+        for path, text in ((token, SECRET * 2), (hook, URL)):
+            path.write_text(text)
+            path.chmod(0o600)
+        for name in ("app.toml", "config.toml", "client.toml"):
+            with (home / "config" / name).open("a") as file:
+                file.write(f"\n# {SECRET}\n")
+        settings = {"notify.webhook": hook, "notify.webhook_secret": token, "chain.others": f"{net.urls[1]}, {URL}", "agent.log": "debug",
+                    "hooks.pre_stop": f"sh -c 'echo {SECRET} $TOKEN; echo block 1: {SECRET}; exit 1'"}
+        agent = world.ready(0, world.in_its_hands(0) | settings, TOKEN=SECRET)
+        results = {line["topic"]: line["result"] for line in json.loads(world.run(0, "stagger check --json").stdout)["checks"]}
+        assert [results[topic] for topic in ("peers", "key", "backup", "alerts", "group", "upgrade")] == ["ok"] * 6
+
+        world.run(0, "stagger reboot --now --wait")
+        world.run(0, f"stagger pause --reason {SECRET}")
+        assert SECRET in world.run(0, "stagger explain").stdout
+        world.run(0, f"stagger check --report {net.home}/report.json")
+        agent.stop()
+
+        text = (net.home / "report.json").read_text()
+        keys = [(home / "account.key").read_text().strip(), json.loads((home / "config/priv_validator_key.json").read_text())["priv_key"]["value"]]
+        assert not [secret for secret in (SECRET, *keys) if secret in text]
+        report = json.loads(text)
+        assert report["settings"]["runtime.driver"] == "process" and report["status"]["head"] > 0 and report["commit"]
+        assert "hooks.pre_stop" in [line["text"] for line in report["log"]]
