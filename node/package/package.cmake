@@ -85,6 +85,7 @@ set(pages
     node/guide/GENESIS.md
     node/guide/JSON.md
     node/guide/KEYS.md
+    node/guide/KIRA.md
     node/guide/MESSAGES.md
     node/guide/MOVE.md
     node/guide/OPERATOR.md

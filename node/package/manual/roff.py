@@ -70,7 +70,7 @@ def markdown(text: str) -> str:
             out += f".SS {inline(lines[0].lstrip('# '))}\n"
         elif block.startswith("    "):
             out += code("\n".join(line[4:] for line in lines))
-        elif block.startswith("| "):
+        elif block.startswith("|"):
             out += table(lines)
         elif ITEM.match(block):
             for item in re.split(r"^- +", block, flags=re.MULTILINE)[1:]:
