@@ -175,6 +175,8 @@ json_t *agent_open_check(struct agent *agent, struct control_client *client,
                          const struct agent_request *request);
 /* Returns whether the request would install the version that ran before the one on trial. */
 bool agent_names_previous_version(const struct agent *agent, const struct agent_request *request);
+/* Returns whether it names that version while the turn still lasts, which is then cancelled. */
+bool agent_undoes_own_turn(const struct agent *agent, const struct agent_request *request);
 /* Returns the answer to a reboot that a rollback covers, or NULL. */
 json_t *agent_answer_if_covered(const struct agent *agent, const struct agent_request *request);
 
@@ -182,6 +184,8 @@ json_t *agent_answer_if_covered(const struct agent *agent, const struct agent_re
 
 /* Changes a `rollback` into the request that carries it out. Returns NULL then, or else its answer. */
 json_t *undo_resolve_request(const struct agent *agent, struct agent_request *request);
+/* Makes a `reboot --to` the rollback that waits already, if it names that version. */
+void undo_join_queued_rollback(const struct agent *agent, struct agent_request *request);
 /* Returns the name of the backup that this request would restore, or "". */
 const char *undo_get_backup_name(const struct agent *agent, const struct agent_request *request);
 /* Returns what it would cost, as a JSON array of sentences. */

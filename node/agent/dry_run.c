@@ -41,8 +41,10 @@ static bool makes_backup(const struct dry_run *run, enum owner_cause cause)
 {
     if (cause == CAUSE_LADDER || !runtime_makes_backups(run->agent->runtime))
         return false;
-    return cause == CAUSE_HEIGHT ||
-           (is_new_version(run) && !guard_keeps_backup(run->agent, run->request.target));
+    const char *target = run->request.target;
+    bool has_one =
+        guard_keeps_backup(run->agent, target) && !guard_restores_before(run->agent, target);
+    return cause == CAUSE_HEIGHT || (is_new_version(run) && !has_one);
 }
 
 /* Puts the preview's steps into words, and empties it. */
@@ -228,6 +230,8 @@ static json_t *build_answer(const struct agent *agent, const struct agent_reques
     bool is_upgrade = request->question == ASK_PREPARE;
     run.request.brings_file |= is_upgrade;
     run.request.restore |= !is_upgrade && agent_names_previous_version(agent, request);
+    if (!is_upgrade && agent_undoes_own_turn(agent, request))
+        run.request.question = ASK_CANCEL;
     if (is_upgrade && settings_chain(agent->settings)->plans_have_time && request->height == 0) {
         describe_timed_upgrade(&run);
     } else if (is_upgrade) {
@@ -347,7 +351,8 @@ json_t *agent_begin_dry_run(struct agent *agent, struct control_client *client,
     bool is_binary_to_come = request.brings_file && runtime_traits(agent->runtime)->keeps_tree;
     if (request.question == ASK_REBOOT && !restart_takes_request(agent, &request) &&
         !is_binary_to_come)
-        runtime_check(agent->runtime, request.target, on_version_checked);
+        (request.restore ? runtime_check_return : runtime_check)(agent->runtime, request.target,
+                                                                 on_version_checked);
     else
         measure_room_and_answer(agent);
     return NULL;

@@ -196,6 +196,13 @@ bool agent_names_previous_version(const struct agent *agent, const struct agent_
            !runtime_is_installed(agent->runtime, request->target);
 }
 
+bool agent_undoes_own_turn(const struct agent *agent, const struct agent_request *request)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    return m->trial && !coord_between_turns(m->state) && !coord_in_maintenance(m) &&
+           is_previous_version(agent, request->target);
+}
+
 json_t *agent_answer_if_covered(const struct agent *agent, const struct agent_request *request)
 {
     if (request->question != ASK_REBOOT)
@@ -213,12 +220,10 @@ json_t *agent_answer_if_covered(const struct agent *agent, const struct agent_re
 /* A version is on trial. Its predecessor returns with its data: at once while the turn lasts, afterwards in one of its own. */
 static json_t *aim_instead(struct agent *agent, const struct agent_request *request)
 {
-    const struct coord_memory *m = &agent->core.memory;
-    bool lasts = m->trial && !coord_between_turns(m->state) && !coord_in_maintenance(m);
     struct agent_request back = *request;
     struct fault fault;
     back.question = ASK_CANCEL;
-    if (lasts && is_previous_version(agent, request->target))
+    if (agent_undoes_own_turn(agent, request))
         return obey(agent, &back, agent_rehearse(agent, COMMAND_CANCEL));
     bool is_return = request->restore || agent_names_previous_version(agent, request);
     return runtime_aim_instead(agent->runtime, request->target, &fault)
@@ -340,7 +345,8 @@ static json_t *check_reboot(struct agent *agent, struct control_client *client,
     if (busy)
         return busy;
     guard_forget_version_name(agent);
-    runtime_check(agent->runtime, request->target, on_checked);
+    (request->restore ? runtime_check_return : runtime_check)(agent->runtime, request->target,
+                                                              on_checked);
     return NULL;
 }
 
@@ -413,6 +419,7 @@ void agent_operator(struct agent *agent, struct control_client *client,
                     const struct agent_request *request)
 {
     struct agent_request resolved = *request;
+    undo_join_queued_rollback(agent, &resolved);
     json_t *object =
         request->question == ASK_ROLLBACK ? undo_resolve_request(agent, &resolved) : NULL;
     if (!object)

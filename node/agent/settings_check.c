@@ -162,7 +162,8 @@ static bool check_folder(struct check *check)
     snprintf(above, sizeof above, "%s", dir);
     go_up(above);
     if (stat(dir, &about) == 0 && !S_ISDIR(about.st_mode))
-        refuse(check, SETTING_AGENT_DIR, "%.200s is not a directory", dir);
+        refuse(check, SETTING_AGENT_DIR,
+               "%.200s is not a directory: `stagger setup --dir DIR` names one", dir);
     else if (folder < 0 && !missing)
         refuse(check, SETTING_AGENT_DIR, "%s", check->fault.text);
     else if (!disk_allows(above, W_OK | X_OK))
@@ -414,10 +415,14 @@ static void check_engine(struct check *check, enum setting setting)
     const char *socket = text_of(check, setting);
     struct stat about;
     if (stat(socket, &about) != 0 || !S_ISSOCK(about.st_mode))
-        refuse(check, setting, "%.200s is not a socket: is the Docker Engine running?", socket);
+        refuse(
+            check, setting,
+            "%.200s is not a socket: is the Docker Engine running? `systemctl start docker` starts it",
+            socket);
     else if (!disk_allows(socket, R_OK | W_OK))
-        refuse(check, setting, "%.200s: %s; add the agent's user to the group docker", socket,
-               strerror(errno));
+        refuse(check, setting,
+               "%.200s: %s; add the agent's user to the group docker: `usermod -aG docker stagger`",
+               socket, strerror(errno));
 }
 
 /* Where systemd does not answer, as in a container, the agent will say it. */

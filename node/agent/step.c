@@ -1,5 +1,6 @@
 /* Events into the core, effects out: the one place that calls coord_step(). */
 #include <assert.h>
+#include <inttypes.h>
 #include <string.h>
 
 #include "node/agent/internal.h"
@@ -26,6 +27,9 @@ static void say(struct agent *agent, const struct coord_say *what)
                      verdict == VERDICT_SIGNS_TOO_LITTLE || verdict == VERDICT_OVER_BUDGET))
         agent_say(agent, what->level, "the new version has failed its trial: %s",
                   agent->node.failure);
+    else if (what->line == SAY_MAINTENANCE)
+        agent_say(agent, what->level, "block %" PRId64 ": %s", what->number[0],
+                  advise_stop_by_hand(agent).text);
     else if (what->line == SAY_REFUSED && agent_is_follower(agent))
         agent_say(agent, what->level, "not now: %s", role_describe_reason(agent, what->reason));
     else

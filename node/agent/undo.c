@@ -7,7 +7,6 @@
 
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
-#include "node/backup/facts.h"
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
 #include "node/status/concern.h"
@@ -21,18 +20,6 @@ static const char *get_patch_command(const struct agent *agent)
         return "stagger reboot --to NAME --file FILE";
     return runtime_traits(agent->runtime)->takes_image ? "stagger reboot --to IMAGE"
                                                        : "stagger reboot --to NAME";
-}
-
-/* Reads what a backup has recorded of the node. Returns false if there is no such backup. */
-static bool read_backup(const struct agent *agent, const char *name, struct backup_node *node)
-{
-    struct backup backup;
-    char path[PATH_MAX];
-    if (!*name || !backup_open(&backup, agent->settings, NULL) ||
-        !backup_find(&backup, name, path, NULL))
-        return false;
-    *node = backup_facts_read(path);
-    return true;
 }
 
 /* --- refusals --- */
@@ -62,7 +49,8 @@ static json_t *refuse_second_rollback(const struct agent *agent)
     (void)shell_quote_word(agent->guard.trial.record.way_back.patch, patch);
     return json_refusal(
         COMMAND_REFUSED, "nothing",
-        "the latest patch is undone already; `stagger reboot --to %.200s` installs it again",
+        "the latest patch, %.200s, is undone already: `stagger reboot --to NAME` installs any "
+        "version, and `stagger backup restore NAME` older data",
         patch);
 }
 
@@ -95,7 +83,7 @@ static json_t *refuse_incomplete_way(const struct agent *agent, const struct way
                                      bool wants_data)
 {
     struct backup_node node;
-    bool has_backup = read_backup(agent, way->backup, &node);
+    bool has_backup = guard_read_backup(agent, way->backup, &node);
     bool can_restore = has_backup && (!runtime_traits(agent->runtime)->runs_commands ||
                                       settings_given(agent->settings, SETTING_COMMAND_RESTORE));
     if (!*way->previous && !(wants_data && can_restore))
@@ -131,6 +119,33 @@ static json_t *resolve_after_trial(const struct agent *agent, struct agent_reque
     return refusal ? refusal : refuse_incomplete_way(agent, way, request->restore);
 }
 
+/* Within a turn `cancel` takes the latest request first, and in a maintenance it would end that. */
+static json_t *resolve_during_trial(const struct agent *agent, struct agent_request *request)
+{
+    const struct coord_memory *memory = &agent->core.memory;
+    bool is_requested =
+        (memory->errand != ERRAND_NONE && memory->step != STEP_REINIT) || memory->later_ms > 0;
+    request->question = ASK_CANCEL;
+    request->restore = true;
+    if (agent_hears_commands(agent) && agent_is_in_maintenance(agent))
+        *request = agent_make_return(agent, request);
+    else if (is_requested && !coord_between_turns(memory->state))
+        return json_refusal(
+            COMMAND_REFUSED, "busy",
+            "a different request is in progress: wait for it, or end it with `stagger cancel`");
+    return NULL;
+}
+
+void undo_join_queued_rollback(const struct agent *agent, struct agent_request *request)
+{
+    const struct trial_record *record = &agent->guard.trial.record;
+    if (request->question != ASK_REBOOT || !*request->target || !agent->runtime ||
+        !guard_is_way_back_queued(agent) || strcmp(request->target, record->way_back.previous) != 0)
+        return;
+    request->takes_way_back = true;
+    request->restore = record->wants_return;
+}
+
 json_t *undo_resolve_request(const struct agent *agent, struct agent_request *request)
 {
     const struct trial_record *record = &agent->guard.trial.record;
@@ -141,16 +156,18 @@ json_t *undo_resolve_request(const struct agent *agent, struct agent_request *re
     if (guard_is_at_upgrade(agent) ||
         (guard_has_previous_version(agent) && !guard_can_roll_back(agent)))
         return refuse_across_upgrade(agent);
-    if (record->wants_return || record->stage == TRIAL_RETURNING)
+    if (guard_signs_elsewhere(agent))
+        return json_refusal(
+            COMMAND_REFUSED, "signs-elsewhere",
+            "the node stays down, as its key has signed elsewhere: see `stagger status` first");
+    if (record->stage == TRIAL_RETURNING ||
+        (record->wants_return && !coord_between_turns(agent->core.memory.state)))
         return json_pack("{s:b, s:s}", "ok", 1, "text",
                          "the previous version is returning already: `stagger status` shows when");
     if (guard_is_way_back_on_trial(agent))
         return refuse_second_rollback(agent);
-    if (!guard_is_patch_on_trial(agent))
-        return resolve_after_trial(agent, request);
-    request->question = ASK_CANCEL;
-    request->restore = true;
-    return NULL;
+    return guard_is_patch_on_trial(agent) ? resolve_during_trial(agent, request)
+                                          : resolve_after_trial(agent, request);
 }
 
 /* --- what it costs --- */
@@ -195,7 +212,9 @@ const char *undo_get_backup_name(const struct agent *agent, const struct agent_r
     struct backup_node node;
     const char *name = request->takes_way_back ? agent->guard.trial.record.way_back.backup
                                                : runtime_get_backup_name(agent->runtime);
-    return request->restore && read_backup(agent, name, &node) ? name : "";
+    bool restores = request->restore || (request->question == ASK_REBOOT &&
+                                         guard_restores_before(agent, request->target));
+    return restores && guard_read_backup(agent, name, &node) ? name : "";
 }
 
 json_t *undo_list_losses(const struct agent *agent, const struct agent_request *request)
@@ -210,13 +229,13 @@ json_t *undo_list_losses(const struct agent *agent, const struct agent_request *
     json_array_append_new(losses, json_sprintf("%s returns in place of %s",
                                                *previous ? previous : "the previous version",
                                                *patch ? patch : "the patch"));
-    if (read_backup(agent, name, &node))
+    if (guard_read_backup(agent, name, &node))
         list_data_losses(agent, name, node.height, losses);
     else if (is_later)
         json_array_append_new(
             losses,
-            json_string("no data are lost: it starts on the present ones, on trial; "
-                        "`stagger rollback --restore` would take those from before the patch"));
+            json_string(
+                "no data are lost: it starts on the present ones, on trial. If it fails there, `stagger rollback --restore` takes those from before the patch"));
     else
         json_array_append_new(
             losses, json_string("there is no backup, so the agent leaves the data as they are"));

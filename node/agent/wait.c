@@ -42,7 +42,7 @@ static json_t *judge_out(const struct agent *agent, const struct agent_waiter *w
     if (agent_is_away(agent) && by_hand)
         return reached(
             "out", !settings_watches_only(agent->settings) && !agent->group
-                       ? "you can stop the node now; run `stagger unpause` when it is running again"
+                       ? advise_stop_by_hand(agent).text
                    : m->step == STEP_NONE
                        ? "the node is stopped; `stagger unpause` starts it"
                        : "its turn: stop the node now; `stagger unpause` when it is running again");

@@ -30,7 +30,7 @@ static const struct {
     const char *name, *command;
 } topics[TOPIC_COUNT] = {
     [TOPIC_SETTINGS] = {"settings", "stagger setup"},
-    [TOPIC_RIGHTS] = {"rights", "stagger setup --tighten"},
+    [TOPIC_RIGHTS] = {"rights", "stagger setup"},
     [TOPIC_AGENT] = {"agent", "stagger status"},
     [TOPIC_NODE] = {"node", "stagger status"},
     [TOPIC_PEERS] = {"peers", "stagger chain status"},
@@ -78,6 +78,8 @@ static enum check_topic find_topic(const json_t *concern)
         return TOPIC_UPGRADE;
     if (strcmp(about, "key") == 0 || strcmp(about, "elsewhere") == 0)
         return TOPIC_KEY;
+    if (strcmp(about, "notify") == 0)
+        return TOPIC_ALERTS;
     if (strcmp(about, "group") == 0)
         return TOPIC_GROUP;
     if (strcmp(about, "journal") == 0 || strcmp(in_text(concern, "kind"), "care") == 0)
@@ -117,6 +119,13 @@ static void check_members(struct host_check *check, const json_t *group)
     }
 }
 
+static enum result judge_upgrade(const json_t *upgrade)
+{
+    if (*in_text(upgrade, "needs") || in_bool(upgrade, "asks"))
+        return RESULT_WARNING;
+    return strcmp(in_text(upgrade, "program"), "ready") == 0 ? RESULT_OK : RESULT_UNKNOWN;
+}
+
 /* Returns the agent's status, or NULL if it does not answer. */
 static json_t *check_agent(struct host_check *check, const struct settings *settings)
 {
@@ -136,8 +145,7 @@ static json_t *check_agent(struct host_check *check, const struct settings *sett
     check_concerns(check, json_object_get(status, "concerns"));
     check_members(check, json_object_get(status, "group"));
     if (json_is_object(upgrade))
-        add_finding(check, TOPIC_UPGRADE, *in_text(upgrade, "needs") ? RESULT_WARNING : RESULT_OK,
-                    "%s", in_text(upgrade, "text"));
+        add_finding(check, TOPIC_UPGRADE, judge_upgrade(upgrade), "%s", in_text(upgrade, "text"));
     else if (*in_text(status, "proposals_trouble"))
         add_finding(check, TOPIC_UPGRADE, RESULT_UNKNOWN, "proposals cannot be read: %s",
                     in_text(status, "proposals_trouble"));
@@ -282,7 +290,7 @@ static json_t *build_line(const struct host_check *check, enum check_topic topic
                  finding->problems - 1);
     snprintf(text, sizeof text, "%s%s%s",
              finding->result == RESULT_NONE
-                 ? "not checked: fix the lines above, and run `stagger check` again"
+                 ? "not checked, for a reason above: run `stagger check` again later"
                  : finding->text,
              command, more);
     return json_pack("{s:s, s:s, s:o}", "topic", topics[topic].name, "result",

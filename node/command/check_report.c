@@ -29,7 +29,7 @@ static bool is_number_or_choice(enum setting_kind kind)
 /* --- texts --- */
 
 /* Returns the length of stagger's own words at the beginning of a sentence. What it quotes comes after
- * a colon, a quotation mark or a bracket; the core's "block 7: " and "step done: " quote nothing. */
+ * a colon or semicolon, a quotation mark or a bracket; the core's "block 7: " and "step done: " quote nothing. */
 static size_t measure_own_words(const char *text)
 {
     static const char *const labels[] = {"block ", "epoch ",
@@ -39,7 +39,7 @@ static size_t measure_own_words(const char *text)
         if (strncmp(text, labels[i], strlen(labels[i])) == 0)
             colon = strstr(colon + 1, ": ");
     const char *quote = strstr(text, " '");
-    size_t length = strcspn(text, "\"`([");
+    size_t length = strcspn(text, "\"`([;");
     if (quote && (size_t)(quote - text) < length)
         length = (size_t)(quote - text);
     return colon && (size_t)(colon - text) < length ? (size_t)(colon - text) : length;

@@ -39,9 +39,15 @@ const char *about_ms(int64_t ms, char text[ABOUT_MAX])
     return text;
 }
 
+bool control_is_internal(const char *sentence)
+{
+    return strstr(sentence, "as recorded in the journal") != NULL;
+}
+
 const char *control_find_obstacle(const char *sentence)
 {
-    static const char *const leads[] = {"not now: ", "does not use it: "};
+    static const char *const leads[] = {
+        "not now: ", "does not use it: ", "not pausing by force: ", "giving up this turn: "};
     for (size_t i = 0; i < sizeof leads / sizeof *leads; i++) {
         const char *lead = strstr(sentence, leads[i]);
         if (lead)
@@ -55,7 +61,7 @@ void print_said(const json_t *object)
     const json_t *said = json_object_get(object, "said");
     for (size_t i = 0; i < json_array_size(said); i++) {
         const char *text = in_text(json_array_get(said, i), "text");
-        if (in_bool(object, "ok") || !control_find_obstacle(text))
+        if (in_bool(object, "ok") || !(control_find_obstacle(text) || control_is_internal(text)))
             print_line(stdout, "%s", text);
     }
 }

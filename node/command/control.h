@@ -50,6 +50,9 @@ int control_turns(struct command_call *call, bool json);
 #define ABOUT_MAX 32
 const char *about_ms(int64_t ms, char text[ABOUT_MAX]); /* "about 4 min" */
 
+/* Returns whether a sentence of the agent is only for its log and `explain`, as it names an internal state. */
+bool control_is_internal(const char *sentence);
+
 /* Returns the obstacle that a sentence of the agent ends with, or NULL. */
 const char *control_find_obstacle(const char *sentence);
 

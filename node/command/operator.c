@@ -158,6 +158,14 @@ static bool note_obstacle(struct teller *teller, const char *sentence)
            json_object_set_new_nocheck(teller->told, key, json_true()) == 0;
 }
 
+/* Returns whether a sentence is internal, repeats the answer, or gives `rollback` the name of a different command. */
+static bool is_needless(const struct teller *teller, const json_t *object, const char *sentence)
+{
+    const char *answer = in_text(object, "text"), *clause = strstr(sentence, ": ");
+    return control_is_internal(sentence) || (clause && strcmp(clause + 2, answer) == 0) ||
+           (strcmp(teller->command, "rollback") == 0 && strstr(sentence, "the operator's command"));
+}
+
 /* Prints the agent's sentences, except for the obstacles that tell_why() has or will have told. */
 static void tell_said(struct teller *teller, const json_t *object)
 {
@@ -166,6 +174,8 @@ static void tell_said(struct teller *teller, const json_t *object)
     for (size_t i = 0; i < json_array_size(said); i++) {
         const char *text = in_text(json_array_get(said, i), "text"),
                    *obstacle = control_find_obstacle(text);
+        if (is_needless(teller, object, text))
+            continue;
         if (!obstacle || (!has_why && note_obstacle(teller, obstacle)))
             print_line(stdout, "%s", text);
     }
@@ -200,11 +210,13 @@ static void tell_more(void *owner, const json_t *object)
 
 static void tell_answer(void *owner, const json_t *object)
 {
+    const struct teller *teller = owner;
     tell_more(owner, object);
     if (*in_text(object, "text"))
         print_line(stdout, "%s", in_text(object, "text"));
     else
-        print_line(stdout, "%s", in_text(object, "state_sentence"));
+        print_line(stdout, "%s%s", in_text(object, "state_sentence"),
+                   teller->turn ? "; `stagger status` shows how it goes" : "");
 }
 
 /* Ctrl-C ends the waiting, and not the turn that was asked for. */
@@ -412,14 +424,14 @@ static const struct command_input input = {.options = options,
 
 const struct command command_pause = {
     "pause",
-    "Takes this validator out of the set for maintenance by hand: the agent joins the queue, "
-    "pauses\nthe validator when it has a permit, and tells you when you can stop the node. The "
-    "validator\nstays out until `stagger unpause`. A node that is not a validator only waits for its\ngroup, if it has one. Exit status 2: refused.",
+    "Begins a maintenance by hand, which lasts until `stagger unpause`. The agent stops the node in its turn.\n"
+    "On KIRA and DCL it takes the validator out of the set first, and without a group it only tells you\n"
+    "when to stop the node. A node that is not a validator only waits for its group. Exit status 2: refused.",
     say, &input, .bit = PAUSE};
 
 const struct command command_unpause = {
     "unpause",
-    "Ends the maintenance: the agent waits until the node is in sync, then returns the validator "
+    "Ends the maintenance: the agent starts the node, waits until it is in sync, and returns the validator "
     "to\nthe set. If the pause has not happened yet, this cancels it. It also lets a node start\nwhose key has signed elsewhere, after ten blocks without that signature. Exit status 2: refused.",
     say, &input, .bit = UNPAUSE};
 

@@ -139,7 +139,7 @@ static void log_obstacle(struct agent *agent, const struct group_answer *answer)
     *told = *answer;
     agent->group->told_at = group_now();
     if (!group_allows(answer->reason))
-        agent_say(agent, LEVEL_INFO, "%s", group_describe_answer(agent, answer).sentence);
+        agent_say(agent, LEVEL_INFO, "not now: %s", group_describe_answer(agent, answer).sentence);
     else if (answer->reason == GROUP_GO_UNHEALTHY)
         agent_say(agent, LEVEL_INFO, "this node is not healthy, so it need not wait for its group");
 }

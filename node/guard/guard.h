@@ -238,7 +238,11 @@ void guard_poll_budget(struct agent *agent);
 /* --- way_back.c --- */
 
 /* Notes what the version on trial has replaced, as it stays. The caller saves the record. */
-void guard_note_way_back(struct agent *agent);
+void guard_note_patch_kept(struct agent *agent);
+/* Does the same as it is given up. */
+void guard_note_patch_undone(struct agent *agent);
+/* Reads what a backup has recorded of the node. Returns false if there is no such backup. */
+bool guard_read_backup(const struct agent *agent, const char *name, struct backup_node *node);
 /* Puts the latest patch on trial again, for the step that `stagger rollback --restore` has asked for.
  * It does nothing for any other. The caller saves the record. */
 void guard_reopen_trial(struct agent *agent);
@@ -251,6 +255,9 @@ bool guard_is_way_back_on_trial(const struct agent *agent);
 
 /* Returns whether installing `target` would keep the backup of the trial in progress, and make none. */
 bool guard_keeps_backup(const struct agent *agent, const char *target);
+
+/* Returns whether `target` would get the data from before the version on trial, which is given up for it. */
+bool guard_restores_before(const struct agent *agent, const char *target);
 
 /* Returns the step that brings back the previous version, whose name is "" with some drivers. */
 static inline enum coord_step_kind guard_choose_return_step(const char *previous)

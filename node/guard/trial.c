@@ -208,7 +208,7 @@ static void begin_change(struct agent *agent)
     if (!guard_trial_awaits_chain(agent))
         agent->witnesses.patched_at = find_halt_height(agent);
     if (record->stage == TRIAL_NONE || is_trial_superseded(agent, target)) {
-        guard_note_way_back(agent);
+        guard_note_patch_kept(agent);
         guard_begin_budget(agent);
         guard_note_running_binary(agent, true);
         record->stage = TRIAL_BEGUN;
@@ -235,6 +235,7 @@ static void begin_rollback(struct agent *agent)
     struct trial_record *record = &agent->guard.trial.record;
     if (record->stage == TRIAL_RETURNING)
         return;
+    guard_note_patch_undone(agent);
     if (record->stage == TRIAL_INSTALLED &&
         !runtime_is_installed(agent->runtime, runtime_previous(agent->runtime)))
         snprintf(record->version, sizeof record->version, "%s", runtime_installed(agent->runtime));
@@ -255,12 +256,17 @@ bool guard_is_new_version_silent(const struct agent *agent)
 /* Returns whether the turn replaces a version on trial that does not sign, and only the operator's
  * commands know the names of versions. The target can then be the previous version, which must get
  * its own data. In a halted chain no one signs, and an older WAL would do harm. */
-static bool is_replacing_silent_version(const struct agent *agent)
+static bool is_replacing_silent_version(const struct agent *agent, const char *target)
 {
-    return is_third_version(agent, runtime_target(agent->runtime)) &&
-           !*runtime_previous(agent->runtime) && !does_version_work(agent) &&
-           runtime_has_backup(agent->runtime) && !has_reached_upgrade(agent) &&
-           guard_judge_chain(agent) != VERDICT_CHAIN_HALTED;
+    return is_third_version(agent, target) && !*runtime_previous(agent->runtime) &&
+           !does_version_work(agent) && runtime_has_backup(agent->runtime) &&
+           !has_reached_upgrade(agent) && guard_judge_chain(agent) != VERDICT_CHAIN_HALTED;
+}
+
+bool guard_restores_before(const struct agent *agent, const char *target)
+{
+    return agent->guard.trial.record.stage == TRIAL_RETURNING ||
+           (guard_keeps_backup(agent, target) && is_replacing_silent_version(agent, target));
 }
 
 /* Records that a version is being installed, as the start of its trial or as a rollback. Returns
@@ -276,7 +282,7 @@ static enum coord_step_kind begin_install(struct agent *agent)
         record->has_switched = false;
     guard_reopen_trial(agent);
     bool returns = record->wants_return && (!*target || is_target_previous_version(agent));
-    if (record->stage == TRIAL_INSTALLED && (returns || is_replacing_silent_version(agent)))
+    if (record->stage == TRIAL_INSTALLED && (returns || is_replacing_silent_version(agent, target)))
         begin_rollback(agent);
     if (record->stage == TRIAL_RETURNING)
         return guard_choose_return_step(target);
@@ -436,7 +442,7 @@ static void update_trial_from_turn(struct agent *agent)
         !trial->record.wants_return) {
         if (has_other_version(agent))
             agent_say(agent, LEVEL_INFO, "the new version has passed its trial, and stays");
-        guard_note_way_back(agent);
+        guard_note_patch_kept(agent);
         update_failed_versions(&trial->record, false);
         set_trial_stage(agent, TRIAL_NONE);
     }

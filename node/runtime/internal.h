@@ -52,6 +52,7 @@ struct runtime {
 
     void (*checked)(void *owner, bool ok, const char *text);
     bool checked_due, checked_ok;
+    char checked_target[RUNTIME_TARGET_MAX];
     char checked_text[RUNTIME_TEXT_MAX];
 
     struct run runs[2]; /* of the step, of health */

@@ -306,20 +306,33 @@ void runtime_export_hook(struct runtime *runtime, bool post, const char *version
 
 /* --- checks --- */
 
-void runtime_check(struct runtime *runtime, const char *target,
-                   void (*checked)(void *owner, bool ok, const char *text))
+static void check_target(struct runtime *runtime, const char *target, bool needs_backup)
 {
-    runtime->checked = checked;
+    text_fit(runtime->checked_target, sizeof runtime->checked_target, "%s", target);
     runtime->checked_due = false;
     struct fault fault;
     if (!runtime_target_is_valid(target))
         runtime_checked(runtime, false, "\"%.40s\" is not a target", target);
     else if (!hook_check_all_commands(runtime->config.settings, &fault))
         runtime_checked(runtime, false, "%s", fault.text);
-    else if (runtime->rollback)
+    else if (runtime->rollback && needs_backup)
         rollback_check(runtime->rollback, runtime->state, target);
     else
         runtime->driver->check(runtime->state, target);
+}
+
+void runtime_check(struct runtime *runtime, const char *target,
+                   void (*checked)(void *owner, bool ok, const char *text))
+{
+    runtime->checked = checked;
+    check_target(runtime, target, true);
+}
+
+void runtime_check_return(struct runtime *runtime, const char *target,
+                          void (*checked)(void *owner, bool ok, const char *text))
+{
+    runtime->checked = checked;
+    check_target(runtime, target, false);
 }
 
 void runtime_ahead(struct runtime *runtime, const char *target)
@@ -636,8 +649,10 @@ const char *runtime_version(const struct runtime *runtime)
 
 const char *runtime_checked_version(const struct runtime *runtime, const char *target)
 {
-    return runtime->driver->checked_version ? runtime->driver->checked_version(runtime->state)
-                                            : target;
+    bool is_checked = strcmp(target, runtime->checked_target) == 0;
+    return is_checked && runtime->driver->checked_version
+               ? runtime->driver->checked_version(runtime->state)
+               : target;
 }
 
 struct volume_binary runtime_find_volume_binary(const struct runtime *runtime)

@@ -179,6 +179,10 @@ void runtime_closed(struct runtime *runtime, const char *why);
 void runtime_check(struct runtime *runtime, const char *target,
                    void (*checked)(void *owner, bool ok, const char *text));
 
+/* Does the same for a version that returns with its data, and so needs no room for a backup. */
+void runtime_check_return(struct runtime *runtime, const char *target,
+                          void (*checked)(void *owner, bool ok, const char *text));
+
 /* It is about to be installed while others wait: what can be done for that beside the running node is done. Again and again for one
  * target is once. */
 void runtime_ahead(struct runtime *runtime, const char *target);

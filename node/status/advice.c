@@ -53,6 +53,19 @@ struct advice advise_restart(const struct agent *agent)
     return advice;
 }
 
+struct advice advise_stop_by_hand(const struct agent *agent)
+{
+    struct advice advice = {
+        .text = "you can stop the node now; run `stagger unpause` when it is running again"};
+    int pid = agent->runtime && runtime_traits(agent->runtime)->is_parent
+                  ? runtime_pid(agent->runtime)
+                  : 0;
+    if (pid > 0)
+        snprintf(advice.text, sizeof advice.text,
+                 "you can stop the node now, by `kill %d`; `stagger unpause` starts it again", pid);
+    return advice;
+}
+
 bool status_is_version_working(const struct agent *agent)
 {
     struct instant since;

@@ -53,7 +53,9 @@ static const char *describe_offline_state(const struct agent *agent,
         return agent_is_away(agent) ? "its turn: stop the node now"
                                     : "its turn: the node is being stopped";
     }
-    if (agent_stops && by_hand)
+    bool is_down = agent->runtime && runtime_traits(agent->runtime)->is_parent &&
+                   runtime_health(agent->runtime) == RUNTIME_DOWN;
+    if ((agent_stops || (is_down && !agent->turn.until_boot[0])) && by_hand)
         return "the node is stopped for work by hand; `stagger unpause` starts it";
     if (status->set == SET_SIGNING || status->set == SET_SILENT)
         return by_hand ? "you can stop the node now; `stagger unpause` ends the maintenance"

@@ -127,6 +127,7 @@ async def compare_turns(witness: Witness) -> None:
     await witness.patch(outlasts_trial=False)
     assert "blocks to catch up" in await witness.check("rollback")
     assert witness.host.driver.find_installed() == first
+    await witness.expect_refusal("undone already")
     await witness.check("pause --reason work --expected 1m")
     await witness.host.type("stagger unpause --wait")
 
