@@ -18,6 +18,7 @@
 #include "node/upgrade/target.h"
 #include "node/upgrade/versions.h"
 #include "node/upgrade/upgrade.h"
+#include "node/group/group.h"
 
 struct dry_run {
     const struct agent *agent;
@@ -216,6 +217,10 @@ static void add_turn_estimate(const struct agent *agent, json_t *answer)
     struct validator_status status = status_compute(agent);
     status.wanted = true;
     status.why = status_find_blocker(agent, &status);
+    if (!status.why.lasts && group_explain_no_stop(agent).code) {
+        status.why = group_explain_no_stop(agent);
+        status.why.lasts = true;
+    }
     json_object_update_new(answer, status_build_json(agent, &status));
 }
 

@@ -116,7 +116,7 @@ def is_upgrade_stuck_for_backup(host: Host, status: dict[str, Any] | None) -> bo
 
 
 async def ask_for_good_version(host: Host) -> None:
-    """OPERATOR.md, "An upgrade fails" and "A turn has failed"."""
+    """OPERATOR.md, "An upgrade fails" and "A patch is bad"."""
     if host.driver.agent_runs_node and host.network.is_upgraded and host.history.statuses[-1].answer.get("upgrade"):
         await host.type(fill_in(host, f"stagger upgrade prepare --name {UPGRADE_NAME} --file FILE"))
     else:
@@ -124,7 +124,7 @@ async def ask_for_good_version(host: Host) -> None:
 
 
 async def restart_failed_node(host: Host, attempts: list[str]) -> None:
-    """OPERATOR.md, "The disk is full or broken". If that has not helped, he restarts it behind stagger's back."""
+    """OPERATOR.md, "Other cases". If that has not helped, he restarts it behind stagger's back."""
     if attempts[-1:] != ["restarted"]:
         attempts.append("restarted")
         await host.type("stagger reboot")

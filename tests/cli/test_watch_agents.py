@@ -203,7 +203,7 @@ class Slow(Case):
             try:
                 browser.open(process.stdout.readline().strip())
                 browser.until("document.title.includes('All 2 nodes are fine')")
-                self.assertRegex(browser.evaluate("document.body.innerText"), r"v1.5.2\s.*\sready for <i>v2 at 500, about ")
+                self.assertRegex(browser.evaluate("document.body.innerText"), r"v1.5.2\s.*\sready for <i>v2, about .*, at 500")
                 self.mocks.change(urls[1], HANGS)
                 browser.until("document.title.includes('1 of 2 nodes needs you')")
                 self.assertRegex(browser.evaluate("document.querySelector('#agentl tr').innerText"), r"(?s)^<b>anna</b>.*not answer.*not known to be ready")

@@ -1,4 +1,4 @@
-"""What the drivers need for KIRA's upgrades, beyond patches and heights (node/guide/UPGRADE.md, "With a halt")."""
+"""What the drivers need for KIRA's upgrades, beyond patches and heights (node/guide/KIRA.md, "With a halt")."""
 from pathlib import Path
 
 from ..history import Version
