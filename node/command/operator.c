@@ -79,7 +79,7 @@ static const struct command_option options[] = {
      offsetof(struct wishes, no_budget), .only = REBOOT},
     {"now", NULL,
      "restart the present version at once, without a turn and whatever its group says, even during a migration; the validator misses blocks",
-     offsetof(struct wishes, now), .only = REBOOT},
+     offsetof(struct wishes, now), .only = REBOOT, .is_in_full = true},
     {"restore", NULL,
      "bring back the previous version and its data, even if the one on trial signs",
      offsetof(struct wishes, restore), .only = CANCEL},
@@ -90,7 +90,7 @@ static const struct command_option options[] = {
      offsetof(struct wishes, yes), .only = ROLLBACK},
     {"dry-run", NULL,
      "print the steps that the agent would take, with room, time and the way back; change nothing",
-     offsetof(struct wishes, dry_run), .only = PAUSE | REBOOT | ROLLBACK},
+     offsetof(struct wishes, dry_run), .only = PAUSE | REBOOT | ROLLBACK, .is_in_full = true},
     {"until-boot", NULL,
      "return to the set by itself after this host has rebooted: `stagger pause --until-boot "
      "--reason TEXT --wait && reboot`",

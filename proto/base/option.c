@@ -38,6 +38,8 @@ static int find_option(const struct option_reader *reader, const char *word)
             continue;
         if (strlen(reader->list[i].name) == length - 2)
             return (int)i;
+        if (reader->is_in_full[i])
+            continue;
         several |= begins >= 0;
         begins = (int)i;
     }

@@ -39,7 +39,8 @@ struct option_reader {
     bool words_only;
     uint32_t lacks; /* 1 + the index of a final option that lacks its value; 0: none */
     bool given[OPTION_LIST_MAX];
-    bool shortened; /* a unique prefix of a name is accepted */
+    bool shortened;                   /* a unique prefix of a name is accepted */
+    bool is_in_full[OPTION_LIST_MAX]; /* but not of these names */
 };
 
 enum { OPTION_END = -1, OPTION_WORD = -2, OPTION_WRONG = -3 };

@@ -58,11 +58,11 @@ def test_a_running_agent():
         for name in ("app.toml", "config.toml", "client.toml"):
             with (home / "config" / name).open("a") as file:
                 file.write(f"\n# {SECRET}\n")
-        settings = {"notify.webhook": hook, "notify.webhook_secret": token, "chain.others": f"{net.urls[1]}, {URL}", "agent.log": "debug",
+        settings = {"process.backups": 2, "notify.webhook": hook, "notify.webhook_secret": token, "chain.others": f"{net.urls[1]}, {URL}", "agent.log": "debug",
                     "hooks.pre_stop": f"sh -c 'echo {SECRET} $TOKEN; echo block 1: {SECRET}; exit 1'"}
         agent = world.ready(0, world.in_its_hands(0) | settings, TOKEN=SECRET)
-        results = {line["topic"]: line["result"] for line in json.loads(world.run(0, "stagger check --json").stdout)["checks"]}
-        assert [results[topic] for topic in ("peers", "key", "backup", "alerts", "group", "upgrade")] == ["ok"] * 6
+        lines = json.loads(world.run(0, "stagger check --json").stdout)["checks"]
+        assert {line["topic"] for line in lines if line["result"] == "ok"} >= {"peers", "key", "backup", "alerts", "group", "upgrade"}, lines
 
         world.run(0, "stagger reboot --now --wait")
         world.run(0, f"stagger pause --reason {SECRET}")
@@ -76,3 +76,9 @@ def test_a_running_agent():
         report = json.loads(text)
         assert report["settings"]["runtime.driver"] == "process" and report["status"]["head"] > 0 and report["commit"]
         assert "hooks.pre_stop" in [line["text"] for line in report["log"]]
+
+
+@pytest.mark.parametrize("words", [["reboot", "--no"], ["pause", "--reason", "x"]])
+def test_a_new_option_takes_no_prefix_from_an_earlier_one(tmp_path, words):
+    done = subprocess.run([STAGGER, *words, "--d", tmp_path], capture_output=True, text=True, check=False)
+    assert f"no agent is running at {tmp_path}" in done.stderr
