@@ -7,6 +7,7 @@
 #include "node/base/json_value.h"
 #include "node/rollcall/rollcall.h"
 #include "node/status/follower.h"
+#include "node/guard/guard.h"
 
 #define MOVED_MS 60000
 
@@ -105,6 +106,10 @@ static json_t *find_failure(const struct agent *agent, const struct request *req
     return failed("called-off", "the restart was cancelled");
 }
 
+#define IN_SYNC "restarted, and in sync again"
+#define IN_SET "restarted, and in the set again"
+#define ON_TRIAL "; the version is still on trial, as `stagger status` shows"
+
 static json_t *judge_done(const struct agent *agent, const struct agent_waiter *waiter)
 {
     bool rebooted = waiter->commanded; /* by `reboot` or `rollback` */
@@ -113,15 +118,18 @@ static json_t *judge_done(const struct agent *agent, const struct agent_waiter *
     json_t *failure = find_failure(agent, &waiter->request);
     if (failure)
         return failure;
+    bool is_on_trial = rebooted && guard_is_patch_on_trial(agent);
     if (rebooted && agent_is_follower(agent))
-        return reached("done", "restarted, and in sync again");
+        return reached("done", is_on_trial ? IN_SYNC ON_TRIAL : IN_SYNC);
     bool is_outside = agent_is_ready(agent) && !agent_in_set(agent);
     json_t *stuck = is_outside ? barred(agent) : NULL;
     if (stuck)
         return stuck;
     if (rebooted && is_outside)
         return answer_restart_outside_set(agent);
-    return reached("done", rebooted ? "restarted, and in the set again" : "nothing is in progress");
+    if (!rebooted)
+        return reached("done", "nothing is in progress");
+    return reached("done", is_on_trial ? IN_SET ON_TRIAL : IN_SET);
 }
 
 static json_t *judge(const struct agent *agent, const struct agent_waiter *waiter)

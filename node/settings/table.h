@@ -104,8 +104,8 @@ IS_DURATION(TX_WAIT_MAX, "tx", "wait_max", "wait-max", "10m", 1000, 86400000,
 
 /* [agent] */
 IS_PATH(AGENT_DIR, "agent", "dir", "dir", "./stagger", "DIR",
-        "folder of the agent's files: journal, gossip keys, socket; default NAME.agent next to "
-        "the configuration NAME.conf")
+        "folder of the agent's files: journal, gossip keys, socket; next to a configuration "
+        "NAME.conf, NAME.agent replaces the default")
 IS_PATH(AGENT_CONTROL, "agent", "control", "control", NULL, "FILE",
         "socket for commands to the agent; default `control` in agent.dir")
 IS_DURATION(AGENT_EXPECTED, "agent", "expected", "expected", "5m", 1000, 14400000,
