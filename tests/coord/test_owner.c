@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "coord/owner.h"
+#include "coord/preview.h"
 
 static struct owner_record record;
 static struct owner_sight sight;
@@ -239,12 +239,37 @@ static void ladder_starts_a_node_in_maintenance_once_if_it_is_lent(void **state)
     expect(OWNER_LEAVE_ALONE, BECAUSE_MAINTENANCE);
 }
 
+static void preview_lists_what_then_happens(void **state)
+{
+    (void)state;
+    struct preview preview = preview_begin(&record);
+    preview_add_goal(&preview, CAUSE_HEIGHT, WANT_SWITCH);
+    assert_int_equal(preview.count, 3);
+    owner_ask(&record, CAUSE_HEIGHT, WANT_SWITCH);
+    for (uint32_t i = 0; i < preview.count; i++)
+        assert_int_equal(run_step(preview.steps[i].step, preview.steps[i].reason), i == 2);
+}
+
+static void preview_begins_after_the_work_in_progress(void **state)
+{
+    (void)state;
+    owner_ask(&record, CAUSE_HEIGHT, WANT_SWITCH);
+    expect_begin(OWNER_STOP, BECAUSE_HEIGHT);
+    struct preview preview = preview_begin(&record);
+    preview_add_turn(&preview, STEP_STOP);
+    assert_int_equal(preview.count, 3);
+    for (uint32_t i = 0; i < preview.count; i++)
+        assert_int_equal(preview.steps[i].cause, CAUSE_TURN);
+}
+
 #define STORY(name) cmocka_unit_test_setup(name, set_up_idle_host)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         STORY(switch_stops_installs_and_starts),
+        STORY(preview_lists_what_then_happens),
+        STORY(preview_begins_after_the_work_in_progress),
         STORY(failed_install_ends_its_change),
         STORY(restart_owes_its_start_after_a_kill),
         STORY(start_yields_to_a_restart),
