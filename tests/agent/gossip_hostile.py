@@ -58,7 +58,7 @@ class Case(unittest.TestCase):
         self.assertIsNotNone(self.network.wait_level(WAIT_S))
         for number in self.said:
             self.spread(number)
-        self.before_kb = [member.show()["rss_kb"] for member in self.honest]
+        self.before_kb = [member.show()["peak_kb"] for member in self.honest]
 
     def tearDown(self):
         for attacker in self.attackers:

@@ -68,14 +68,14 @@ class Headline(unittest.TestCase):
         self.net.node("start", 0)
         self.reads("^validator-0 is in the set and signing$", "back")
         poll(self.signs, "it signs", WAIT_S)
-        for node in (1, 2):
+        for node in (2, 3):  # node 1 stays, as a witness of the halt
             self.net.node("kill", node)
         said = self.reads(r"The chain has stopped for everyone, after block \d+", "stands")
-        self.assertEqual(int(said.split()[-1]), self.net.height(3))
-        for node in (1, 2):
+        self.assertEqual(int(said.split()[-1]), self.net.height(1))
+        for node in (2, 3):
             self.net.node("start", node)
         self.reads("^validator-0 is in the set and signing$", "goes-on")
-        self.assertGreater(self.net.height(3), int(said.split()[-1]))
+        self.assertGreater(self.net.height(1), int(said.split()[-1]))
         self.assertEqual(self.browser.complaints, [])
 
 
