@@ -570,6 +570,13 @@ static bool is_ladder_stepping(const struct halt_summary *summary)
     return m->ends < (m->state == LADDER_BUILDING ? 1 : EXITS_MIN);
 }
 
+/* Returns whether the ladder waits for other agents, and hears none: they might have continued. */
+static bool is_ladder_cut_off(const struct agent *agent, enum ladder_state state)
+{
+    bool waits = state == LADDER_HALTED || state == LADDER_AGREEING || state == LADDER_FAILED;
+    return waits && agent->gossip && gossip_stats(agent->gossip).silent_ms > GOES_MS;
+}
+
 struct halt_progress status_get_halt_progress(const struct agent *agent)
 {
     const struct halt_summary summary = halt_summarize(agent);
@@ -577,7 +584,9 @@ struct halt_progress status_get_halt_progress(const struct agent *agent)
         return (struct halt_progress){.stage = 0};
     bool has_begun = summary.ladder->memory.begun;
     return (struct halt_progress){.stage = summary.ladder->memory.state,
-                                  .is_stepping = is_ladder_stepping(&summary),
+                                  .is_stepping =
+                                      is_ladder_stepping(&summary) &&
+                                      !is_ladder_cut_off(agent, summary.ladder->memory.state),
                                   .first = has_begun ? summary.attempt.first.n : 0,
                                   .seen = has_begun ? find_ladder_height(agent, &summary) : 0};
 }
