@@ -75,7 +75,7 @@ class CosmovisorHost(DockerHost):
     def is_fine(self) -> bool:
         """Missed blocks do not count: each stop causes them, and so does a busy machine."""
         status, said = self.ask("status")
-        return status == 0 and bool(re.search(r"(?m)^state +(IDLE|DONE)", said)) and not re.search(r"(?m)^(critical|error|warning) (?!.*it has missed)", said)
+        return status == 0 and self.read_status().get("state") in ("IDLE", "DONE") and not re.search(r"(?m)^(critical|error|warning) (?!.*it has missed)", said)
 
     def await_signature(self) -> None:
         first = self.net.height()
