@@ -410,7 +410,7 @@ static const struct command_input input = {
 
 static const struct command commands[] = {
     {"backup list",
-     "Prints the backups of the node's data, the oldest first, each with its version, its height, and\nwhether the validator was signing. In a pipe only the names are on standard output.",
+     "Prints the backups of the node's data, the oldest first, each with its version, its height, and\nwhether the validator was signing. In a pipe only the names are on standard output.\nWithout cosmovisor's folders, only the agent's backups with the driver docker name their version.",
      list, .input = &input, .bit = FOR_LIST, .only_asks = true},
     {"backup make",
      "Makes a backup of the node's data, as a turn does before it installs a new version: "

@@ -467,7 +467,8 @@ static const struct command_option options[] = {
      .at = offsetof(struct arguments, json)},
     {"watch", NULL, "keep running, and show what changes", offsetof(struct arguments, watch),
      .only = STATUS},
-    {"node", "URL", "ask this node's RPC instead of an agent; can be passed several times",
+    {"node", "URL",
+     "ask this node's RPC instead of an agent; can be passed several times, and the one that tells most counts",
      offsetof(struct arguments, nodes), parse_node_option, STATUS, .many = true},
     {0}};
 static const struct command_input order = {options, control_settings, sizeof(struct arguments),

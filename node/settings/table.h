@@ -198,7 +198,8 @@ IS_TEXT(PROCESS_NAME, "process", "name", "process-name", NULL, 1, 64, "NAME",
 SETTING(PROCESS_ARGS, "process", "args", "process-args", SETTING_IS_COMMAND, "start", 1, 800, NULL,
         "WORDS", "its arguments")
 IS_DURATION(PROCESS_GRACE, "process", "grace", "process-grace", "30s", 0, 600000,
-            "how long to wait between SIGTERM and SIGKILL")
+            "how long the node and its children have between SIGTERM and SIGKILL; or "
+            "$DAEMON_SHUTDOWN_GRACE")
 IS_DURATION(PROCESS_RESTART, "process", "restart", "process-restart", "1s", 10, 600000,
             "pause before a node that has exited is started again; doubles up to a minute")
 /* enum on_stop of the driver */
@@ -210,7 +211,7 @@ IS_WHOLE(PROCESS_BACKUPS, "process", "backups", "process-backups", "2", 0, 100,
 IS_BOOL(PROCESS_DOWNLOAD, "process", "download", "process-download", "no",
         "download the binary that a plan names, before its height")
 IS_PATH(PROCESS_BACKUP_DIR, "process", "backup_dir", "process-backup-dir", NULL, "DIR",
-        "folder of the backups; default next to the data")
+        "folder of the backups; default $DAEMON_DATA_BACKUP_DIR, else next to the data")
 IS_PATH(PROCESS_LOG, "process", "log", "process-log", NULL, "FILE",
         "the node's log file, if the log is not in the journal, in Docker or with the agent")
 IS_CHOICE(PROCESS_USER, "process", "user", "process-user", "auto", node_users, "WHO",

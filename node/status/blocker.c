@@ -300,8 +300,10 @@ static struct agent_reason explain_return_delay(const struct agent *agent,
         return reason_format("send", true, "%.250s%s", agent->send.trouble,
                              format_retry_time(agent->core.retry, again));
     if (!node->known || !node->reachable)
-        return reason_format("node", true, "this node does not answer yet%s",
-                             format_retry_time(agent->core.again, again));
+        return reason_format(
+            "node", true, "this node does not answer yet%s%s",
+            format_retry_time(agent->core.again, again),
+            agent->core.again.ms != INSTANT_NEVER.ms ? " if it has not answered by then" : "");
     if (!agent->core.own.known && !agent_is_follower(agent))
         return reason_format("self", false,
                              "no node has reported its status yet; asking again every second");
