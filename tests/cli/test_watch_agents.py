@@ -223,7 +223,7 @@ class Slow(Case):
         with subprocess.Popen(words, stdout=subprocess.PIPE, text=True, env=CLEAN) as process, Browser() as browser:
             try:
                 browser.open(process.stdout.readline().strip())
-                browser.until("document.body.innerText.split('Back.').length == 21")
+                browser.until("document.body?.innerText.split('Back.').length == 21")
                 self.assertIn("35 % of the voting power is back, 32 % is lacking. Call <b>late-0 (12 %)", browser.evaluate("document.body.innerText"))
                 browser.shape(1280, 720)
                 self.assertLessEqual(browser.evaluate("document.querySelector('#fleet').getBoundingClientRect().bottom"), 720)
