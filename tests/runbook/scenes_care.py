@@ -58,7 +58,7 @@ def group_member_down(world: World) -> Acts:
     agent = world.ready(0, {**world.in_its_hands(process__grace="1s"), **group})
     net.node("kill", 6)
     agent.command("reboot")
-    return {f"{net.urls[6]}, which is down": lambda: net.node("start", 6)}
+    return {rf"{net.urls[6]}\)?, which is down": lambda: net.node("start", 6)}
 
 
 @scene("check_endpoints", "has a problem")
