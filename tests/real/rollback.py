@@ -7,7 +7,15 @@ Three other validators have no agent. So few get no permit of the open draw, so 
 import json
 from typing import Any
 
-from tests.real.driver_hosts import FIRST, PATIENCE_S, DockerHost, DriverHost, VotingNet, start_hosts, start_supervisors
+from tests.real.driver_hosts import (
+    FIRST,
+    PATIENCE_S,
+    DockerHost,
+    DriverHost,
+    VotingNet,
+    start_hosts,
+    start_supervisors,
+)
 from tests.support.net import need_stagger, poll
 
 
