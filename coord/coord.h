@@ -134,8 +134,8 @@ struct coord_policy {
     /* The node is a member of a group (group.h), so the agent stops it for a maintenance too. */
     bool in_group;
     bool group_withholds; /* no turn begins now, not even one that needs no permit */
-    /* A signature ends no maintenance while the node is down, and a node that has just started is not
-     * mute. False only in older journals. */
+    /* Neither a signature nor an upgrade ends a maintenance while the node is down, and a node that
+     * has just started is not mute. False only in older journals. */
     bool heeds_node;
 };
 

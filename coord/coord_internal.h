@@ -63,6 +63,12 @@ bool turn_node_in_step(const struct coord *c, const struct view *view);
 
 /* The handlers of OFFLINE, SYNCING and UNPAUSING, for who sees no blocks. */
 void turn_work(struct step *s);
+/* Returns whether a maintenance keeps the node down, although the validator has to be unpaused for an upgrade. */
+bool turn_stays_down(const struct coord *c);
+/* Returns whether that unpause is still needed. */
+bool turn_owes_unpause(const struct coord *c, const struct view *view);
+/* Returns when the maintenance ends for that unpause, unless a block comes. */
+struct instant turn_find_unpause_deadline(const struct coord *c);
 void turn_sync(struct step *s);
 void turn_ask_back(struct step *s);
 void settle_act(struct step *s); /* and of SETTLING */

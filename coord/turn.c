@@ -6,6 +6,8 @@
 
 #define LEAVE_BLOCKS 3 /* from a pause to the set without it, and one more */
 #define NODE_LAG_MAX 2
+#define BLIND_MS                                                                                   \
+    30000            /* without a block, after which no other node is known to pass an unpause on */
 #define JOINS_KEPT 2 /* of J, never spent on moving the chain */
 
 /* Our node shows the chain as it is. Not so while it is down: then the head is old, the view may have forgotten
@@ -485,6 +487,48 @@ static bool is_work_over(const struct step *s)
                                      turn_node_in_step(s->c, s->view)));
 }
 
+bool turn_stays_down(const struct coord *c)
+{
+    return c->policy->heeds_node && coord_in_maintenance(&c->memory) &&
+           !(c->node.known && c->node.reachable) && !c->memory.flight.refused;
+}
+
+static bool was_unpaused(const struct coord_memory *m)
+{
+    return m->entered.n > 0 && m->entered.n == m->membership.n;
+}
+
+bool turn_owes_unpause(const struct coord *c, const struct view *view)
+{
+    bool is_out_otherwise =
+        c->own.known && (c->own.status == COORD_JAILED || c->own.status == COORD_INACTIVE);
+    return !was_unpaused(&c->memory) && !is_out_otherwise &&
+           !(view_pulse(view, c->head) && coord_in_set(c, view));
+}
+
+struct instant turn_find_unpause_deadline(const struct coord *c)
+{
+    return instant_after(c->head_seen, BLIND_MS);
+}
+
+/* Unpauses the validator through other nodes before an upgrade, and leaves its own down. If no
+ * other shows blocks, the chain comes first: the maintenance ends, so that the node can send that. */
+static void unpause_in_maintenance(struct step *s)
+{
+    if (was_unpaused(&s->c->memory) && s->c->memory.pause.n > 0) {
+        s->c->memory.pause = HEIGHT_NONE; /* a later one is the chain's */
+        s->dirty = true;
+    }
+    if (!must_return(s) || !turn_owes_unpause(s->c, s->view))
+        return;
+    if (s->event->now.ms >= turn_find_unpause_deadline(s->c).ms) {
+        forced_return(s);
+    } else if (!turn_in_flight(s)) {
+        say_forced(s);
+        step_send(s, TX_UNPAUSE, timeout_soon(s), 0);
+    }
+}
+
 void turn_work(struct step *s)
 {
     bool is_held_down = s->c->policy->heeds_node && coord_in_maintenance(&s->c->memory) &&
@@ -503,6 +547,8 @@ void turn_work(struct step *s)
             step_effect(s, (struct coord_effect){.kind = EFFECT_ASK_NODE});
         }
         step_say(s, SAY_SYNCING, 0, 0);
+    } else if (turn_stays_down(s->c)) {
+        unpause_in_maintenance(s);
     } else {
         forced_return(s);
     }

@@ -87,7 +87,7 @@ static struct height next_block(const struct coord *c, const struct charter *cha
                    ? next
                    : next_boundary(c, charter);
     case COORD_OFFLINE: /* somebody else may bring us back */
-        return next_boundary(c, charter);
+        return turn_stays_down(c) && rules_unvoted(c) ? next : next_boundary(c, charter);
     default:
         return next;
     }
@@ -96,10 +96,15 @@ static struct height next_block(const struct coord *c, const struct charter *cha
 /* Out without a YES vote: when the unpause must be sent even if the node is not back. */
 static struct instant forced_return_at(const struct coord *c, const struct view *view)
 {
+    if (turn_stays_down(c) && !turn_owes_unpause(c, view))
+        return INSTANT_NEVER;
     int64_t left_ms = instant_since(c->plan.upgrade_time, c->head_time);
     int64_t margin_ms = rules_return_ms(c, view);
     struct instant last =
         instant_after(c->head_seen, left_ms > margin_ms ? left_ms - margin_ms : 0);
+    if (turn_stays_down(c) && c->memory.flight.kind != TX_OTHER &&
+        turn_find_unpause_deadline(c).ms > last.ms)
+        last = turn_find_unpause_deadline(c);
     return instant_after(last, 1);
 }
 

@@ -197,6 +197,62 @@ static void no_yes_vote_and_all_of_us_down(void **state)
     assert_true(timeout == 0 || timeout > w->height);
 }
 
+static struct member_world *stop_node_for_maintenance(void)
+{
+    struct member_world *w = world_begin(&world, NULL);
+    world_command(w, COMMAND_PAUSE, WORLD_WORK_MS);
+    world_until(w, COORD_OFFLINE);
+    w->node.up = false;
+    world_tell_node(w);
+    world_plan(w, 3 * MINUTE_MS, false);
+    return w;
+}
+
+static void show_blocks_of_others(struct member_world *w, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        world_commit(w);
+        for (uint32_t news = 0; news < w->news_count; news++)
+            world_event(w, w->news[news]);
+        w->news_count = 0;
+        world_event(w, (struct coord_event){.kind = EVENT_BLOCK, .block = height_at(w->height)});
+    }
+}
+
+/* The first unpause is lost. When the chain has paused the validator at the upgrade, none follows. */
+static void no_yes_vote_starts_no_node_in_maintenance(void **state)
+{
+    (void)state;
+    struct member_world *w = stop_node_for_maintenance();
+    world_fate(w, TX_UNPAUSE, FATE_LOST, 1);
+    show_blocks_of_others(w, 28);
+    assert_true(world_in_set(w, US));
+    world_put(w, US, false);
+    w->self.status = COORD_IS_PAUSED;
+    show_blocks_of_others(w, 5);
+    world_wait(w, 10 * MINUTE_MS);
+    assert_int_equal(world_sent(w, TX_UNPAUSE), 2);
+    assert_true(coord_in_maintenance(&w->core.memory));
+    assert_false(world_told(w, "run start"));
+    world_event(w, (struct coord_event){.kind = EVENT_PLAN});
+    world_command(w, COMMAND_UNPAUSE, 0);
+    world_until(w, COORD_DONE);
+    assert_true(world_in_set(w, US));
+}
+
+static void no_yes_vote_ends_a_maintenance_if_no_other_node_helps(void **state)
+{
+    (void)state;
+    for (enum world_fate fate = FATE_LOST; fate <= FATE_REFUSED; fate++) {
+        struct member_world *w = stop_node_for_maintenance();
+        world_fate(w, TX_UNPAUSE, fate, 1);
+        show_blocks_of_others(w, 11);
+        world_wait(w, MINUTE_MS);
+        world_tell_node(w);
+        assert_true(world_told(w, "run start"));
+    }
+}
+
 /* It was started, and hangs. */
 static void no_yes_vote_and_the_node_hangs(void **state)
 {
@@ -390,6 +446,8 @@ int main(void)
         cmocka_unit_test_teardown(no_yes_vote_and_the_node_down_for_minutes, end),
         cmocka_unit_test_teardown(no_yes_vote_and_the_node_down_for_long, end),
         cmocka_unit_test_teardown(no_yes_vote_and_all_of_us_down, end),
+        cmocka_unit_test_teardown(no_yes_vote_starts_no_node_in_maintenance, end),
+        cmocka_unit_test_teardown(no_yes_vote_ends_a_maintenance_if_no_other_node_helps, end),
         cmocka_unit_test_teardown(no_yes_vote_and_the_node_hangs, end),
         cmocka_unit_test_teardown(a_forced_return_does_not_forget_the_node, end),
         cmocka_unit_test_teardown(a_refused_unpause_does_not_repeat_a_step, end),
