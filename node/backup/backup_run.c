@@ -184,6 +184,10 @@ static bool put_back(struct backup_run *run, struct fault *fault)
     bool is_unchanged = request.name && backup_facts_are_current(backup, path);
     if (is_unchanged && run->config.is_only_if_changed)
         request.name = NULL;
+    if (request.name && !is_unchanged && backup_is_in_place(backup, path)) {
+        snprintf(run->text, sizeof run->text, "%s is back already", run->name);
+        request.name = NULL; /* as after a kill between the restore and its record */
+    }
     request.may_discard = !is_unchanged;
     bool good = restore_run(backup, &request, &result, fault);
     if (!good && request.name && is_unchanged) {

@@ -108,6 +108,25 @@ bool backup_facts_are_current(const struct backup *backup, const char *path)
     return same;
 }
 
+bool backup_is_in_place(const struct backup *backup, const char *path)
+{
+    struct place_outside place;
+    char copy[PATH_MAX + 64];
+    json_t *facts = load_facts(path), *places = list_outside_paths(backup);
+    bool is_same = json_equal(json_object_get(facts, "places"), places) &&
+                   tree_is_copy(&(struct tree_part){backup->data, backup_left_out, NULL}, path);
+    json_decref(facts);
+    json_decref(places);
+    for (unsigned i = 0; is_same && i < PLACES_OUTSIDE; i++) {
+        if (!place_outside(backup->tree.home, backup->data, i, &place))
+            continue;
+        snprintf(copy, sizeof copy, "%s/" BACKUP_OUTSIDE "/%s", path, place.name);
+        is_same = tree_is_copy(
+            &(struct tree_part){place.path, NULL, place.only[0] ? place.only : NULL}, copy);
+    }
+    return is_same;
+}
+
 bool backup_facts_are_of_ended_chain(const struct backup *backup, const char *path)
 {
     const struct signing_owner now = signing_owner_read(backup->tree.home);

@@ -22,6 +22,9 @@ struct backup_node backup_facts_read(const char *path);
 /* Returns whether no file of the node's state has changed since the backup at `path` was made. */
 bool backup_facts_are_current(const struct backup *backup, const char *path);
 
+/* Returns whether the node's state is where it was at the backup, and has its bytes. */
+bool backup_is_in_place(const struct backup *backup, const char *path);
+
 /* Returns whether the backup at `path` is known to be of a different genesis from the node's. */
 bool backup_facts_are_of_ended_chain(const struct backup *backup, const char *path);
 

@@ -235,6 +235,32 @@ bool tree_equals(const struct tree_part *part, const char *other)
                                    &(struct version_and_copy){part->path, theirs});
 }
 
+static bool has_size_in_other(void *owner, const struct entry *entry)
+{
+    struct stat other;
+    return fstatat(*(const int *)owner, entry->path, &other, AT_SYMLINK_NOFOLLOW) == 0 &&
+           (uint64_t)other.st_size == entry->about.stx_size;
+}
+
+static bool is_linked_or_same_in_other(void *owner, const struct entry *entry)
+{
+    struct stat ours, other;
+    return (fstatat(entry->top, entry->path, &ours, AT_SYMLINK_NOFOLLOW) == 0 &&
+            fstatat(*(const int *)owner, entry->path, &other, AT_SYMLINK_NOFOLLOW) == 0 &&
+            ours.st_dev == other.st_dev && ours.st_ino == other.st_ino) ||
+           is_same_in_other(owner, entry);
+}
+
+bool tree_is_copy(const struct tree_part *part, const char *other)
+{
+    const struct tree_part second = {other, part->without, part->only};
+    int OPENED ours = disk_folder(part->path, NULL);
+    int OPENED theirs = disk_folder(other, NULL);
+    return ours >= 0 && theirs >= 0 && visit_files_recursively(&second, exists_in_other, &ours) &&
+           visit_files_recursively(part, has_size_in_other, &theirs) &&
+           visit_files_recursively(part, is_linked_or_same_in_other, &theirs);
+}
+
 /* Returns whether the entry is in a folder named "cache", or is the same in the open folder at
  * `owner`. */
 static bool is_cached_or_same_in_other(void *owner, const struct entry *entry)

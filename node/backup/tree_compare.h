@@ -39,6 +39,10 @@ bool tree_have_same_bytes(int one, int other);
  * same bytes, and no others. A linked program equals a file with its bytes. */
 bool tree_equals(const struct tree_part *part, const char *other);
 
+/* Returns whether two folders of data have the same files with the same bytes. It reads none unless
+ * all names and sizes are the same, and no hard link. */
+bool tree_is_copy(const struct tree_part *part, const char *other);
+
 /* Returns whether the folder `other` holds each file of `part` with the same bytes, except for
  * those in a folder named "cache". */
 bool tree_is_contained(const struct tree_part *part, const char *other);
