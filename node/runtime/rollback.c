@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "node/base/durable.h"
-#include "node/base/file.h"
+#include "node/state/record_file.h"
 #include "node/base/marked.h"
 #include "node/base/wake.h"
 #include "node/runtime/early_backup.h"
@@ -26,7 +26,6 @@
 #include "proto/base/shown.h"
 #include "node/base/rights.h"
 
-#define NOTE "turn-backup"
 #define SAVED_SETTINGS "previous-settings"
 #define UPKEEP_MS 60000
 #define SIGNER_MS 500
@@ -62,19 +61,15 @@ struct rollback {
 /* --- the backup's name --- */
 
 /* Loads the name of the backup that a rollback would restore: from the agent's journal
- * (runtime_kept()) with a driver that uses cosmovisor's tree, and otherwise from the file
- * turn-backup, since those drivers need that slot themselves. */
+ * (runtime_kept()) with a driver that uses cosmovisor's tree, and otherwise from the
+ * record, since those drivers need that slot themselves. */
 static void load_backup_name(struct rollback *rollback)
 {
-    bool missing;
-    size_t size = 0;
     if (rollback->driver->keeps_tree)
-        size = (size_t)snprintf(rollback->name, sizeof rollback->name, "%.63s",
-                                runtime_kept(rollback->runtime));
-    else if (!file_load(rollback->config->dir, NOTE, rollback->name, sizeof rollback->name - 1,
-                        &size, &missing, NULL))
-        size = 0;
-    rollback->name[size] = '\0';
+        snprintf(rollback->name, sizeof rollback->name, "%.63s", runtime_kept(rollback->runtime));
+    else
+        record_load_text(rollback->config->dir, RECORD_BACKUP, rollback->name,
+                         sizeof rollback->name);
     snprintf(rollback->last, sizeof rollback->last, "%s", rollback->name);
 }
 
@@ -85,7 +80,7 @@ static bool save_backup_name(struct rollback *rollback, const char *name)
     snprintf(rollback->name, sizeof rollback->name, "%s", name);
     return rollback->driver->keeps_tree
                ? runtime_keep(rollback->runtime, name)
-               : file_save(rollback->config->dir, NOTE, name, strlen(name), NULL);
+               : record_save_part(rollback->config->dir, RECORD_BACKUP, json_string(name), NULL);
 }
 
 const char *rollback_get_backup_name(const struct rollback *rollback)

@@ -7,7 +7,7 @@
  *     RESTORE                               driver stops the node --> all three return as one change (restore.h) --> driver
  *
  * This needs the node's home. If the data cannot be copied, nothing is installed; if they cannot be put back, nothing is started. The
- * backup's name is noted for the agent that continues after a crash: in the journal, or in DIR/turn-backup where the driver has a word
+ * backup's name is noted for the agent that continues after a crash: in the journal, or in the record where the driver has a word
  * there. The settings are in DIR/previous-settings.
  */
 #ifndef STAGGER_NODE_RUNTIME_ROLLBACK_H

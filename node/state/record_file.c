@@ -9,18 +9,23 @@
 
 static const struct {
     const char *key, *earlier_file;
-} parts[RECORD_PART_COUNT] = {[RECORD_OWNER] = {"owner", NULL},
-                              [RECORD_TRIAL] = {"trial", "trial.json"},
-                              [RECORD_HEIGHT] = {"height", "height.json"},
-                              [RECORD_AGREED] = {"agreed", "agreed.json"}};
+    bool is_text;
+} parts[RECORD_PART_COUNT] = {[RECORD_OWNER] = {"owner", NULL, false},
+                              [RECORD_TRIAL] = {"trial", "trial.json", false},
+                              [RECORD_HEIGHT] = {"height", "height.json", false},
+                              [RECORD_AGREED] = {"agreed", "agreed.json", false},
+                              [RECORD_BACKUP] = {"backup", "turn-backup", true},
+                              [RECORD_CONFIRMED] = {"confirmed", "upgrade.confirmed", true}};
 
-/* Returns a file's content: an object, NULL if it is missing, or else JSON false. */
-static json_t *read_object(const char *dir, const char *name)
+/* Returns a file's content: a text or an object, NULL if it is missing, or else JSON false. */
+static json_t *read_content(const char *dir, const char *name, bool is_text)
 {
     char text[SIZE_LIMIT];
     size_t size = 0;
     bool is_missing = false;
     bool is_read = file_load(dir, name, text, sizeof text, &size, &is_missing, NULL);
+    if (is_read && is_text)
+        return json_stringn_nocheck(text, size);
     json_t *content = is_read ? json_loadb(text, size, 0, NULL) : NULL;
     if (is_missing || json_is_object(content))
         return content;
@@ -30,7 +35,9 @@ static json_t *read_object(const char *dir, const char *name)
 
 static json_t *load_earlier_file(const char *dir, enum record_part part)
 {
-    return parts[part].earlier_file ? read_object(dir, parts[part].earlier_file) : NULL;
+    return parts[part].earlier_file
+               ? read_content(dir, parts[part].earlier_file, parts[part].is_text)
+               : NULL;
 }
 
 json_t *record_load_part(const char *dir, enum record_part part)
@@ -38,10 +45,17 @@ json_t *record_load_part(const char *dir, enum record_part part)
     json_t *file, *value = load_earlier_file(dir, part);
     if (value)
         return value;
-    file = read_object(dir, RECORD_FILE);
+    file = read_content(dir, RECORD_FILE, false);
     value = json_incref(json_is_false(file) ? file : json_object_get(file, parts[part].key));
     json_decref(file);
     return value;
+}
+
+void record_load_text(const char *dir, enum record_part part, char *text, size_t size)
+{
+    json_t *value = record_load_part(dir, part);
+    snprintf(text, size, "%s", json_is_string(value) ? json_string_value(value) : "");
+    json_decref(value);
 }
 
 /* Returns a new record. In place of a damaged one, each part counts as damaged until it is saved. */
@@ -64,7 +78,7 @@ static bool remove_earlier_file(const char *dir, enum record_part part, struct f
 
 bool record_save_part(const char *dir, enum record_part part, json_t *value, struct fault *fault)
 {
-    json_t *file = read_object(dir, RECORD_FILE);
+    json_t *file = read_content(dir, RECORD_FILE, false);
     if (!json_is_object(file))
         file = create_record(file != NULL);
     if (value)

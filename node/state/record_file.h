@@ -1,9 +1,9 @@
 /* The one file that has the record of the node (coord/HOST.md): owner.json in the agent's folder.
  *
- *     {"version":1,"owner":{...},"trial":{...},"height":{...},"agreed":{...}}
+ *     {"version":1,"owner":{...},"trial":{...},"height":{...},"agreed":{...},"backup":"...","confirmed":"..."}
  *
- * Earlier releases have kept the last three parts as trial.json, height.json and agreed.json. Such a
- * file stands in for its part, and is removed when that part is next saved. */
+ * Earlier releases have kept all parts but the first in files of their own. Such a file counts as
+ * its part, and is removed when that part is next saved. */
 #ifndef STAGGER_NODE_STATE_RECORD_FILE_H
 #define STAGGER_NODE_STATE_RECORD_FILE_H
 
@@ -14,16 +14,21 @@
 #define RECORD_FILE "owner.json"
 
 enum record_part {
-    RECORD_OWNER,  /* requests, eras, maintenance: state/record.c */
-    RECORD_TRIAL,  /* the version on trial: guard/trial_file.c */
-    RECORD_HEIGHT, /* the switch at a height: upgrade/switch_record.h */
-    RECORD_AGREED, /* the halt height, as wanted and as loaded: upgrade/agreed_record.h */
+    RECORD_OWNER,     /* requests, eras, maintenance: state/record.c */
+    RECORD_TRIAL,     /* the version on trial: guard/trial_file.c */
+    RECORD_HEIGHT,    /* the switch at a height: upgrade/switch_record.h */
+    RECORD_AGREED,    /* the halt height, as wanted and as loaded: upgrade/agreed_record.h */
+    RECORD_BACKUP,    /* the name of the backup that a rollback restores: runtime/rollback.c */
+    RECORD_CONFIRMED, /* the plan that the operator has accepted: upgrade/confirmed.c */
     RECORD_PART_COUNT,
 };
 
 /* Returns the part, which the caller frees: NULL if there is none, JSON false if it is damaged or
  * cannot be read. */
 json_t *record_load_part(const char *dir, enum record_part part);
+
+/* Copies a part that is a text; "" if there is none, or it is damaged. */
+void record_load_text(const char *dir, enum record_part part, char *text, size_t size);
 
 /* Replaces the part durably, or removes it if `value` is NULL. Takes ownership of `value`. */
 MUST_CHECK bool record_save_part(const char *dir, enum record_part part, json_t *value,

@@ -4,11 +4,11 @@
 #include <string.h>
 
 #include "coord/digest.h"
-#include "node/base/file.h"
+#include "node/base/json_value.h"
+#include "node/state/record_file.h"
 #include "node/upgrade/internal.h"
 #include "proto/base/encoding.h"
 
-#define FILE_NAME "upgrade.confirmed" /* the digest of the plan's resources, and then its name */
 #define DIGITS (2 * HASH_SIZE)
 #define TEXT_MAX (DIGITS + sizeof((struct query_plan *)NULL)->name)
 #define FIELDS 4
@@ -48,18 +48,15 @@ bool confirmed_save_plan(const struct agent *agent, struct fault *fault)
     if (!plan || upgrade_mode(agent) != UPGRADE_ASK)
         return true;
     format_plan_fingerprint(plan, text);
-    return file_save(agent_dir(agent), FILE_NAME, text, strlen(text), fault);
+    return record_save_part(agent_dir(agent), RECORD_CONFIRMED, json_text(text), fault);
 }
 
 /* Returns whether the confirmed plan has the same name as `plan`, but different resources. */
 static bool is_plan_replaced(const struct agent *agent, const struct query_plan *plan)
 {
     char now[TEXT_MAX], then[TEXT_MAX] = "";
-    struct fault unused;
-    size_t size;
-    bool missing;
-    if (!file_load(agent_dir(agent), FILE_NAME, then, sizeof then - 1, &size, &missing, &unused) ||
-        strcmp(then + DIGITS, plan->name) != 0)
+    record_load_text(agent_dir(agent), RECORD_CONFIRMED, then, sizeof then);
+    if (strcmp(then + DIGITS, plan->name) != 0)
         return false;
     format_plan_fingerprint(plan, now);
     return strcmp(now, then) != 0;
@@ -67,7 +64,7 @@ static bool is_plan_replaced(const struct agent *agent, const struct query_plan 
 
 void confirmed_check_plan(struct agent *agent)
 {
-    /* The file stays, so this is repeated if the agent dies before its journal has the change. */
+    /* The record stays, so this is repeated if the agent dies before its journal has the change. */
     struct upgrade *upgrade = agent->upgrade;
     struct halt *halt = &upgrade->halt;
     const struct query_plan *plan = find_latest_plan(agent);

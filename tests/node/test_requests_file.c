@@ -86,6 +86,20 @@ static void an_earlier_file_counts_until_its_part_is_saved(void **state)
     assert_int_equal(read_part(RECORD_HEIGHT), 300);
 }
 
+static void an_earlier_text_moves_into_the_record(void **state)
+{
+    char text[32];
+    (void)state;
+    assert_true(file_save(folder, "turn-backup", "first", 5, NULL));
+    record_load_text(folder, RECORD_BACKUP, text, sizeof text);
+    assert_string_equal(text, "first");
+    assert_true(record_save_part(folder, RECORD_BACKUP, json_string("second"), NULL));
+    record_load_text(folder, RECORD_BACKUP, text, sizeof text);
+    assert_string_equal(text, "second");
+    record_load_text(folder, RECORD_CONFIRMED, text, sizeof text);
+    assert_string_equal(text, "");
+}
+
 static void a_lost_part_stays_damaged_until_it_is_saved(void **state)
 {
     (void)state;
@@ -151,6 +165,7 @@ int main(void)
         WITH_AGENT(owner_and_outcome_outlast_the_agent),
         WITH_AGENT(an_earlier_file_counts_until_its_part_is_saved),
         WITH_AGENT(a_lost_part_stays_damaged_until_it_is_saved),
+        WITH_AGENT(an_earlier_text_moves_into_the_record),
         WITH_AGENT(eras_outlast_the_agent),
         WITH_AGENT(a_failed_write_is_repeated),
         WITH_AGENT(what_cannot_be_read_is_left_out),
