@@ -189,6 +189,8 @@ static int read_property(struct bus_unit *unit, sd_bus_message *answer, const ch
         }
     if (strcmp(name, "ActiveEnterTimestampMonotonic") == 0)
         return sd_bus_message_read(answer, "v", "t", &state->active_since);
+    if (strcmp(name, "ExecMainStatus") == 0)
+        return sd_bus_message_read(answer, "v", "i", &state->exit_status);
     if (strcmp(name, "NRestarts") == 0)
         return sd_bus_message_read(answer, "v", "u", &state->restarts);
     if (strcmp(name, "RequiredBy") == 0 || strcmp(name, "BoundBy") == 0 ||

@@ -29,6 +29,7 @@ struct bus_unit_state {
     char program[BUS_UNIT_PATH_MAX]; /* what a service runs; "" */
     uint64_t active_since;           /* its time in us when it last became active */
     uint32_t restarts;               /* of a service, by systemd itself since someone started it */
+    int32_t exit_status;             /* of a service's main process, or its signal */
     bool has_job;                    /* something is under way */
     bool needs_reload;               /* its file has changed */
     bool has_node;                   /* one of its processes is a node (node/base/launch.h) */

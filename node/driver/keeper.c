@@ -37,6 +37,12 @@ static void record_failure(struct keeper *keeper, const char *text)
     (void)fault_set(&keeper->facts.trouble, "%s", text);
 }
 
+/* A node that is stopped or halts exits with 0, or with 128 and a signal's number. */
+static bool is_status_of_crash(int64_t status)
+{
+    return status > 0 && status < 128;
+}
+
 /* --- Docker --- */
 
 /* Returns whether a word or variable in the list mentions the option, even within a shell's line. */
@@ -67,7 +73,7 @@ static void on_container_inspected(void *owner, const struct docker_reply *reply
         .sets_halt_height = mentions_halt_height(json_object_get(config, "Entrypoint")) ||
                             mentions_halt_height(json_object_get(config, "Cmd")) ||
                             mentions_halt_height(json_object_get(config, "Env")),
-        .has_crashed = !container.running && container.exit_code > 0 && container.exit_code < 128,
+        .has_crashed = !container.running && is_status_of_crash(container.exit_code),
         .trouble = keeper->refusal};
     snprintf(keeper->facts.policy, sizeof keeper->facts.policy, "%s", container.restart);
 }
@@ -106,13 +112,16 @@ static bool ignores_exit_status(const char *policy)
 static void on_unit_seen(void *owner, bool ok, const char *text)
 {
     struct keeper *keeper = owner;
-    const char *policy = keeper->unit.state.restart;
+    const struct bus_unit_state *unit = &keeper->unit.state;
+    const char *policy = unit->restart;
     if (!ok) {
         record_failure(keeper, text);
         return;
     }
-    keeper->facts =
-        (struct keeper_facts){.is_known = true, .restarts = !ignores_exit_status(policy)};
+    keeper->facts = (struct keeper_facts){.is_known = true,
+                                          .restarts = !ignores_exit_status(policy),
+                                          .has_crashed = strcmp(unit->result, "exit-code") == 0 &&
+                                                         is_status_of_crash(unit->exit_status)};
     snprintf(keeper->facts.policy, sizeof keeper->facts.policy, "%s", policy);
 }
 

@@ -39,7 +39,7 @@ static const char *find_reason_to_drop(const struct agent *agent,
 }
 
 /* Returns whether the node has crashed while its supervisor's restarts are off for the plan, so that
- * the agent has to do what that would. If a container has stopped while no agent ran, only its exit
+ * the agent has to do what that would. If it has stopped while no agent ran, only its exit
  * status tells a crash from the operator's stop. */
 static bool has_crashed_unattended(const struct agent *agent, const struct agreed_sight *sight)
 {
@@ -48,9 +48,10 @@ static bool has_crashed_unattended(const struct agent *agent, const struct agree
     bool has_exited = sight->silent_ms >= CRASHED_MS && runtime_has_exited(agent->runtime);
     if (runtime_health(agent->runtime) != RUNTIME_DOWN || agreed_has_exited_silently(agent))
         return false;
+    bool has_crashed = keeper_get_facts(agreed->keeper)->has_crashed;
     if (!*agreed->record.policy)
-        return has_exited && falls > 0 && agreed_is_unit_unattended(agent);
-    return falls > agreed->falls || (has_exited && keeper_get_facts(agreed->keeper)->has_crashed);
+        return has_exited && (falls > 0 || has_crashed) && agreed_is_unit_unattended(agent);
+    return falls > agreed->falls || (has_exited && has_crashed);
 }
 
 /* Advances the stage by what has happened to the node and its version. */
@@ -66,6 +67,7 @@ static void follow_node(struct agent *agent, bool ours, bool is_starting)
         agreed_cancel_plan(&next);
     }
     agreed_judge_node(&next, &sight);
+    next.has_exited = !sight.answers && (next.has_exited || agreed_has_exited_silently(agent));
     if (next.stage == AGREED_HALTED && versions_is_current(agent, &next.plan))
         next.stage = AGREED_INSTALLED;
     if (ours && next.stage != AGREED_HALTED && next.stage != AGREED_INSTALLED &&
@@ -346,7 +348,7 @@ void agreed_take_start_answer(struct agent *agent, enum start_answer answer, str
     if (!is_starting || !start_is_allowed(answer) || next.stage == AGREED_NONE)
         return;
     agreed_node_forget(agent);
-    next.is_stuck = false;
+    next.is_stuck = next.has_exited = false;
     if (agreed->is_file_set)
         agreed_note_start(&next);
     (void)agreed_commit(agent, &next);

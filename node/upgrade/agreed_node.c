@@ -251,11 +251,12 @@ static bool is_height_out_of_reach(const struct agent *agent)
 
 bool agreed_has_exited_silently(const struct agent *agent)
 {
+    const struct agreed_record *record = &agent->upgrade->agreed->record;
     if (!agent->runtime || agent->node.step != STEP_NONE ||
-        (runtime_falls(agent->runtime) == 0 && !runtime_has_exited(agent->runtime)) ||
-        runtime_health(agent->runtime) == RUNTIME_UP ||
-        !has_loaded_plan(&agent->upgrade->agreed->record))
+        runtime_health(agent->runtime) == RUNTIME_UP || !has_loaded_plan(record))
         return false;
+    if (runtime_falls(agent->runtime) == 0 && !runtime_has_exited(agent->runtime))
+        return record->has_exited;
     bool is_unknown = (!agent_is_ready(agent) || agent->upgrade->node.is_catching_up) &&
                       !agent->node.facts.has_logged_failure && !is_height_out_of_reach(agent);
     return (is_unknown || has_height_come(agent)) && agreed_is_halt_unlogged(agent);

@@ -36,14 +36,14 @@ static unsigned read_word(const json_t *object, const char *key, const char *con
 static json_t *encode_record(const struct agreed_record *record)
 {
     return json_pack(
-        "{s:i, s:o, s:o, s:s, s:b, s:s, s:o, s:o, s:s, s:b, s:i, s:b, s:b, s:b, s:b, s:o}",
+        "{s:i, s:o, s:o, s:s, s:b, s:s, s:o, s:o, s:s, s:b, s:i, s:b, s:b, s:b, s:b, s:b, s:o}",
         "version", VERSION, "name", json_text(record->plan.name), "height",
         json_number(record->plan.height), "stage", stages[record->stage], "stays_down",
         record->stays_down, "sdk", sdks[record->sdk], "written", json_number(record->written),
         "loaded", json_number(record->loaded), "proof", proofs[record->proof], "is_stale",
         record->is_stale, "pid", record->pid, "has_restarted", record->has_restarted,
         "is_overruled", record->is_overruled, "is_stuck", record->is_stuck, "has_asked",
-        record->has_asked, "policy", json_text(record->policy));
+        record->has_asked, "has_exited", record->has_exited, "policy", json_text(record->policy));
 }
 
 static struct agreed_record decode_record(const json_t *object)
@@ -60,6 +60,7 @@ static struct agreed_record decode_record(const json_t *object)
                                    .has_restarted = in_bool(object, "has_restarted"),
                                    .is_overruled = in_bool(object, "is_overruled"),
                                    .is_stuck = in_bool(object, "is_stuck"),
+                                   .has_exited = in_bool(object, "has_exited"),
                                    .has_asked = in_bool(object, "has_asked")};
     snprintf(record.plan.name, sizeof record.plan.name, "%s", in_text(object, "name"));
     snprintf(record.policy, sizeof record.policy, "%s", in_text(object, "policy"));

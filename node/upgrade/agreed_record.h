@@ -58,6 +58,7 @@ struct agreed_record {
     bool has_restarted; /* it was started after the edit, and has not reported that height yet */
     bool is_overruled;  /* and then it reported a different one, so a further restart is no use */
     bool is_stuck;      /* it has stopped and takes no blocks, so its restart needs no turn */
+    bool has_exited;    /* perhaps at the height, which its log level hides */
     bool has_asked;     /* the agent has requested the turn that is in the queue */
     char policy[KEEPER_POLICY_MAX]; /* of the container, while its restarts are suspended */
 };

@@ -172,6 +172,32 @@ class Sentry(Case):
         self.agent.start()
         self.assert_upgraded(height, height)
 
+    def test_the_next_agent_does_not_restart_a_sentry_that_has_halted_without_a_word(self) -> None:
+        self.begin("dcl", "-sdk-0.47", SENTRY)
+        settings, binary, starts = self.home / "config/config.toml", self.world.program_of(SENTRY), self.net.home / "starts"
+        settings.write_text('log_level = "error"\n' + settings.read_text())
+        real = binary.rename(self.net.home / "real")
+        binary.write_text(f'#!/bin/sh\n[ "$1" != start ] || {{ echo >>{starts}; exec >/dev/null 2>&1; }}\nexec {real} "$@"\n')
+        binary.chmod(0o755)
+        height = self.world.head() + 80
+        self.prepare(height)
+        self.wait_state("armed")
+        self.assertEqual(self.type("wait --for done").returncode, 0)
+        self.assertEqual(self.type("pause --reason disk --expected 5m --wait").returncode, 0)
+        self.agent.stop()
+        self.net.wait_height(height + 5)
+        starts.unlink()
+        self.agent.start()
+        poll(lambda: self.type("unpause").returncode == 0, "the maintenance ends", PATIENCE_S, 0.3)
+        self.wait_concern("log_level hides")
+        self.agent.kill()
+        self.agent.start()
+        self.wait_concern("log_level hides")
+        self.assertEqual(starts.read_text(), "\n")
+        self.assertEqual(self.type("upgrade go").returncode, 0)
+        self.wait_state("gone")
+        self.assertEqual((self.read_version(), json.loads((self.home / "data/halted").read_text())["executed"]), (NEW, height))
+
 
 def read_or_gone(agent_dir: Path) -> str:
     return str(read_record_part(agent_dir, "agreed") or "gone")

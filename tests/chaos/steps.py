@@ -15,7 +15,7 @@ from .host.agent import CONFIG
 from .host.driver_process import TREE
 from .host.full_disk import fill_disk_for
 from .host.host import Host, wait_until
-from .host.node import APP_SETTINGS
+from .host.node import APP_SETTINGS, Panic
 from .machine.processes import Output, send_signal
 from .moments import kill_agent_at
 from .network import UPGRADE_NAME
@@ -168,6 +168,23 @@ async def kill_node(host: Host) -> None:
     for node in host.nodes.list_running():
         host.recorder.note(Event.NODE_KILLED)
         send_signal(node.puppet.pid, signal.SIGKILL)
+
+
+async def end_node_without_agent(host: Host, panics: bool) -> None:
+    """Nothing else restarts a node that is armed for an agreed height, so the next agent has to, unless the operator has stopped it."""
+    await host.agent.stop()
+    node = host.nodes.list_running()[0]
+    if panics:
+        host.recorder.note(Event.NODE_KILLED)
+        node.panic(Panic("concurrent map writes"))
+    else:
+        node.shutdown_status = 128 + signal.SIGTERM
+        await host.stop_node_by_hand()
+    await asyncio.sleep(5)
+    await host.start_agent()
+    await asyncio.sleep(40)
+    assert bool(host.nodes.list_running()) == panics, "the node must be started after a panic, and not after a stop"
+    await host.start_node_by_hand()
 
 
 async def kill_commands(host: Host) -> None:
@@ -356,5 +373,6 @@ STEPS = {
                                                   "way": ("by hand", "with stagger"), "seconds": (10, 120)}, chains=("dcl", "cosmos")),
     "roll back": StepKind(roll_back, 0, {"options": ("--expected 1m", "--expected 1m --restore")}),
     "compare dry runs": StepKind(compare_dry_runs, 0, {"task": tuple(TASKS)}, is_awaited=True),
+    "end the node without the agent": StepKind(end_node_without_agent, 0, {"panics": (True, False)}, is_awaited=True),
     "do nothing": StepKind(let_time_pass, 0),
 }

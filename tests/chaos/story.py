@@ -173,6 +173,14 @@ def draw_agreed_story(seed: int) -> Story:
     return Story(host, steps)
 
 
+def draw_panic_story(seed: int) -> Story:
+    """Draws a panic or a stop between the arming's trial and the agreed height, while the supervisor's restarts are off."""
+    host = {"chain": "dcl", "driver": ("systemd", "docker")[seed % 2], "sdk": "-sdk-0.47"}
+    agreement = draw_agreed_story(seed).steps[0] | {"version": {"behaviour": "good"}, "blocks": 130, "prepared": True}
+    agreement.pop("kill", None)
+    return Story(host, [agreement, {"do": "end the node without the agent", "panics": seed % 4 < 2, "after": "start", "wait": 420}])
+
+
 def draw_sentry_story(seed: int) -> Story:
     return move_to_sentry(draw_general_story(seed))
 
@@ -267,6 +275,7 @@ SUBJECTS: dict[range, Callable[[int], Story]] = {
     range(3301, 3341): draw_order_story,
     range(3341, 3357): draw_dry_run_story,
     range(3357, 3401): draw_rollback_story,
+    range(3401, 3405): draw_panic_story,
 }
 
 

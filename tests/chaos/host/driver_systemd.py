@@ -47,12 +47,14 @@ class SystemdDriver(ScriptedDriver):
     def read_state(self) -> tuple[str, str]:
         if self.service.process:
             return ("active", "running") if self.service.wanted else ("deactivating", "stop-sigterm")
-        return ("activating", "auto-restart") if self.service.wanted else ("inactive", "dead")
+        if self.service.wanted:
+            return "activating", "auto-restart"
+        return ("failed", "failed") if self.service.exit_status and not self.service.restarts_itself else ("inactive", "dead")
 
     def read_properties(self) -> dict[str, tuple[str, Any]]:
         service, (active, sub) = self.service, self.read_state()
         job = self.open_jobs[0] if self.open_jobs else 0
-        result = "success" if sub != "auto-restart" else "signal" if service.exit_status < 0 else "exit-code"
+        result = "success" if sub not in ("auto-restart", "failed") else "signal" if service.exit_status < 0 else "exit-code"
         binary, pid = str(self.find_binary()), service.process.pid if service.process else 0
         return {
             "LoadState": ("s", "loaded"), "ActiveState": ("s", active), "SubState": ("s", sub), "Result": ("s", result),

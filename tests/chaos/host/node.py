@@ -119,6 +119,7 @@ class Node:
         self.mark = Mark(0, "", 0, 0)
         self.ignores_sigterm = False
         self.shutdown_s: float = SHUTDOWN_S
+        self.shutdown_status = 0
         self.is_serving = False
         self.busy_since = 0.0
 
@@ -167,7 +168,7 @@ class Node:
     def shut_down(self) -> None:
         if is_alive(self.puppet.pid):
             self.save_last_signature()
-        self.puppet.tell("exit 0")
+        self.puppet.tell(f"exit {self.shutdown_status}")
 
     def panic(self, error: Exception, quietly: bool = False) -> None:
         if self.run.panic or not is_alive(self.puppet.pid):

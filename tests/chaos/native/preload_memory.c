@@ -25,7 +25,7 @@ int malloc_trim(size_t pad)
 int madvise(void *address, size_t length, int advice)
 {
     FIND_REAL(madvise);
-    Dl_info object;
-    bool is_in_object = story_clock && dladdr(address, &object);
+    struct dl_find_object object; /* dladdr() would search all symbols */
+    bool is_in_object = story_clock && _dl_find_object(address, &object) == 0;
     return is_in_object ? 0 : real(address, length, advice);
 }
