@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <pwd.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdarg.h>
@@ -413,6 +414,7 @@ static void check_engine(struct check *check, enum setting setting)
 {
     RIGHTS_AS(0);
     const char *socket = text_of(check, setting);
+    const struct passwd *user = getpwuid(geteuid());
     struct stat about;
     if (stat(socket, &about) != 0 || !S_ISSOCK(about.st_mode))
         refuse(
@@ -421,8 +423,8 @@ static void check_engine(struct check *check, enum setting setting)
             socket);
     else if (!disk_allows(socket, R_OK | W_OK))
         refuse(check, setting,
-               "%.200s: %s; add the agent's user to the group docker: `usermod -aG docker stagger`",
-               socket, strerror(errno));
+               "%.200s: %s; add the agent's user to the group docker: `usermod -aG docker %s`",
+               socket, strerror(errno), user ? user->pw_name : "USER");
 }
 
 /* Where systemd does not answer, as in a container, the agent will say it. */

@@ -24,6 +24,9 @@ json_t *report_refuse_turn(const struct agent *agent)
                  upgrade->halt.kept.name);
     else if (halt_is_active(&upgrade->halt))
         halt_describe(&upgrade->halt, text, sizeof text);
+    else if (agent_is_in_maintenance(agent))
+        snprintf(text, sizeof text,
+                 "an upgrade waits for the maintenance: `stagger unpause` ends that");
     else
         (void)!at_height_describe(agent, text, sizeof text);
     const char *advice = "";
