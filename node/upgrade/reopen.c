@@ -86,7 +86,8 @@ static struct reopen_member *list_members_at(const struct view *view, struct hei
 
 /* Returns whether this node may restart now to accept transactions again. After block `proof`,
  * which makes the new chain final, groups of validators restart one after another (coord/reopen.h).
- * One that is out of the set does not wait for a group. */
+ * One that is out of the set does not wait for a group. A sentry that no group of agents holds back
+ * goes with a validator that its address chooses, or all sentries would be down at once. */
 static bool is_own_restart_due(const struct agent *agent, struct height proof)
 {
     const struct view *view = agent_view(agent);
@@ -100,6 +101,8 @@ static bool is_own_restart_due(const struct agent *agent, struct height proof)
     while (members && self < count &&
            memcmp(members[self].address, agent->self.validator, ADDRESS_SIZE) != 0)
         self++;
+    if (members && count > 0 && agent_is_follower(agent) && !agent->group)
+        self = agent_get_own_node(agent)->address[0] % count;
     bool out = members && self == count && !agent_in_set(agent);
     free(members);
     return out || (self >= turn.first && self < turn.end);
