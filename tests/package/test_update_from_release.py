@@ -41,6 +41,8 @@ def build_release(commit, folder, packaged):
     with subprocess.Popen(["git", "-C", SOURCE, "archive", commit], stdout=subprocess.PIPE) as archive:
         subprocess.run(["tar", "-x", "-C", source], stdin=archive.stdout, check=True)
     options = ["-DSTAGGER_MPI=OFF", "-DSTAGGER_TESTS=OFF"]
+    if packaged:  # as the preset `package` has it; the first packages needed neither
+        options += ["-DSTAGGER_PORTABLE=ON", "-DCMAKE_INSTALL_PREFIX=/usr"]
     run_checked("cmake", "-S", source, "-B", made, "-G", "Ninja", *options)
     run_checked("cmake", "--build", made, "--target", "all" if packaged else "stagger")
     if not packaged:

@@ -96,7 +96,10 @@ class Life:
     def all_sign(self) -> None:
         """Waits for a block that all four validators have signed, so none is paused or down."""
         def is_signed_by_all() -> bool:
-            block = ask(f"http://127.0.0.1:{PORT + 1}", "block")["block"]
+            try:
+                block = ask(f"http://127.0.0.1:{PORT + 1}", "block")["block"]
+            except GONE:  # the neighbour's own agent starts and restarts that node
+                return False
             flags = [signature["block_id_flag"] for signature in block["last_commit"]["signatures"]] if block else []
             return flags == [2] * 4
         self.house.wait(is_signed_by_all, "all of them sign")
