@@ -15,14 +15,13 @@
 #include "node/upgrade/halt.h"
 #include "node/upgrade/upgrade.h"
 #include "node/group/group.h"
+#include "node/guard/guard.h"
 
 #define LOG_LINES_SHOWN 12
 #define ROUGHLY_MS 10000 /* an estimate that moves by less is the same */
 #define STILL_MIN_MS 5000
 #define RESTING_MS 660000 /* where blocks without transactions are rare */
 #define KEEP_MS 300000    /* between two writes of the day */
-#define VERSION_MS 5000   /* between two questions for the node's version */
-#define REFUSED_MS 300000 /* the same after one that was not answered */
 #define NAMED_MAX 50      /* validators with a missing YES that are named */
 
 /* Returns a JSON string, or NULL for an empty text. A state must not contain null, and json_pack()
@@ -51,7 +50,7 @@ static json_t *make_node_json(const struct agent *agent)
     const struct feed_own *own = agent->feed ? agent_get_own_node(agent) : NULL;
     const struct runtime *runtime = agent->runtime;
     return json_pack("{s:o*, s:o*, s:o*, s:o*, s:o*}", "reports",
-                     make_text_or_null(agent->page->version), "version",
+                     make_text_or_null(guard_get_reported_version(agent)), "version",
                      runtime ? make_text_or_null(runtime_installed(runtime)) : NULL, "work",
                      runtime ? make_text_or_null(agent->node.text) : NULL, "answers",
                      own ? json_boolean(own->answers) : NULL, "behind",
@@ -335,37 +334,10 @@ static void save_day_history(struct agent *agent)
 
 /* --- the node's version --- */
 
-static void on_version_answered(void *owner, const struct rpc_answer *answer)
-{
-    struct agent_page *page = ((struct agent *)owner)->page;
-    struct reply_abci_info info;
-    struct fault unused;
-    if (!page)
-        return;
-    if (answer->outcome == RPC_OK && reply_abci_info(answer->result, &info, &unused))
-        snprintf(page->version, sizeof page->version, "%s", info.version);
-    else if (page->version_due_ms > 0) /* the node has not gone down in the meantime */
-        page->version_due_ms = zclock_mono() + REFUSED_MS;
-}
-
-/* Asks the node for its version now and then, and forgets that while the node is down. Only the
- * node knows it with every driver, and after a change by hand. */
-static void poll_version(struct agent *agent)
-{
-    struct agent_page *page = agent->page;
-    if (!agent->rpc || !status_node_answers(agent)) {
-        page->version[0] = '\0';
-        page->version_due_ms = 0;
-    } else if (zclock_mono() >= page->version_due_ms) {
-        page->version_due_ms = zclock_mono() + VERSION_MS;
-        (void)rpc_call(agent->rpc, "abci_info", NULL, 0, on_version_answered, agent);
-    }
-}
-
 const char *agent_page_get_version(const struct agent *agent)
 {
-    if (agent->page && *agent->page->version)
-        return agent->page->version;
+    if (agent->page && *guard_get_reported_version(agent))
+        return guard_get_reported_version(agent);
     return agent->runtime ? runtime_version(agent->runtime) : "";
 }
 
@@ -379,7 +351,6 @@ void agent_page_poll(struct agent *agent)
 {
     if (!agent->page)
         return;
-    poll_version(agent);
     agent_page_publish(agent);
     if (zclock_mono() - agent->page->kept_ms >= KEEP_MS)
         save_day_history(agent);

@@ -16,8 +16,6 @@ struct agent_page {
     json_t *network;            /* the latest summary of the network */
     char signs[PAGE_SIGNS + 1]; /* "1" signed, "0" missed, "." not in the set; the latest last */
     uint64_t signs_to;          /* the height of its last entry */
-    char version[64];           /* as the node reports it; "": it does not */
-    int64_t version_due_ms;     /* zclock_mono() at which the node is asked for it again */
 };
 
 /* Creates the live page on the listener, and loads the day's history. */

@@ -14,6 +14,8 @@
 #include "proto/base/text.h"
 
 #define LOOK_MS 30000
+#define ASK_MS 5000       /* between two questions for the node's version */
+#define REFUSED_MS 300000 /* the same after one that was not answered */
 #define PROC_PATH_MAX 32
 
 static const char *name_executable(int pid, char path[PROC_PATH_MAX])
@@ -63,24 +65,36 @@ static void on_version_reported(void *owner, const struct rpc_answer *answer)
     const json_t *info =
         answer->outcome == RPC_OK ? json_object_get(answer->result, "response") : NULL;
     naming->ticket = 0;
-    naming->is_reported = answer->outcome != RPC_FAILED;
+    naming->due_ms = zclock_mono() + (info ? ASK_MS : REFUSED_MS);
+    if (answer->outcome == RPC_FAILED)
+        return;
+    naming->is_reported = true;
     text_fit(naming->reported, sizeof naming->reported, "%s", in_text(info, "version"));
 }
 
-/* Asks each run of the node once for its version, if the operator's commands install it. */
-static void follow_reported_version(struct agent *agent)
+void guard_poll_reported_version(struct agent *agent, bool answers)
 {
     struct guard_naming *naming = &agent->guard.naming;
-    if (!agent->guard.progress.answers || agent->node.step != STEP_NONE)
+    bool is_awaited =
+        !naming->is_reported && agent->runtime && runtime_traits(agent->runtime)->reinit;
+    bool is_due = agent->page && zclock_mono() >= naming->due_ms;
+    if (!answers || agent->node.step != STEP_NONE) {
         naming->is_reported = false;
-    else if (!naming->is_reported && naming->ticket == 0 && runtime_traits(agent->runtime)->reinit)
+        naming->due_ms = 0;
+    } else if ((is_awaited || is_due) && naming->ticket == 0) {
         naming->ticket = rpc_call(agent->rpc, "abci_info", NULL, 0, on_version_reported, naming);
+    }
+}
+
+const char *guard_get_reported_version(const struct agent *agent)
+{
+    return agent->guard.naming.is_reported ? agent->guard.naming.reported : "";
 }
 
 static bool reports_previous_version(struct agent *agent, const char *version)
 {
     const struct guard_naming *naming = &agent->guard.naming;
-    if (!naming->is_reported || !*naming->reported ||
+    if (!runtime_traits(agent->runtime)->reinit || !*guard_get_reported_version(agent) ||
         strcmp(naming->reported, naming->reported_before) != 0)
         return false;
     const char *name = guard_ask_version_name(agent, version);
@@ -93,7 +107,6 @@ void guard_note_running_binary(struct agent *agent, bool at_once)
     struct guard_naming *naming = &agent->guard.naming;
     bool is_calm = agent->guard.progress.answers && trial->record.stage == TRIAL_NONE &&
                    !agent_is_upgrading(agent);
-    follow_reported_version(agent);
     if (at_once || is_calm)
         memcpy(naming->reported_before, naming->reported, sizeof naming->reported);
     if (!at_once && (!is_calm || zclock_mono() - trial->looked_ms < LOOK_MS))

@@ -192,6 +192,7 @@ struct guard_naming {
     struct cosmovisor tree;
     char reported[64], reported_before[64]; /* by its present run, and before the change; or "" */
     bool is_reported;
+    int64_t due_ms; /* when the node is asked again */
     uint64_t ticket;
 };
 
