@@ -116,12 +116,17 @@ void requests_enter_era(struct requests *requests, uint64_t era)
     requests->has_changed = true;
 }
 
-bool requests_have_outdated(const struct requests *requests)
+const struct request *requests_find_outdated(const struct requests *requests)
 {
     for (uint32_t i = 0; i < requests->count; i++)
         if (is_outdated(requests, &requests->list[i]))
-            return true;
-    return false;
+            return &requests->list[i];
+    return NULL;
+}
+
+bool requests_have_outdated(const struct requests *requests)
+{
+    return requests_find_outdated(requests) != NULL;
 }
 
 bool requests_end_outdated(struct requests *requests)

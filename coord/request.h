@@ -79,6 +79,8 @@ void requests_enter_era(struct requests *requests, uint64_t era);
 
 /* Returns whether a request to change the version has waited since an earlier era. */
 bool requests_have_outdated(const struct requests *requests);
+/* Returns that request, or NULL. */
+const struct request *requests_find_outdated(const struct requests *requests);
 
 /* Ends those requests. Returns what requests_withdraw() does. */
 bool requests_end_outdated(struct requests *requests);

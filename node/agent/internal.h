@@ -106,6 +106,8 @@ MUST_CHECK bool agent_runtime_start(struct agent *agent, struct fault *fault);
 void agent_decide(struct agent *agent);
 /* Does the same from a timer, where no caller is using the feed of blocks. */
 void agent_decide_now(void *agent);
+/* Logs that an upgrade has ended this request before its turn. */
+void agent_say_outdated(struct agent *agent, const struct request *request);
 void agent_ask_owner(struct agent *agent, enum owner_cause cause, enum owner_goal goal);
 /* Ends the step in progress, tells the part that has asked for it, and decides again. */
 void agent_end_step(struct agent *agent, bool ok, const char *text);

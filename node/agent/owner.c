@@ -185,18 +185,21 @@ static bool can_cancel_queued_turn(const struct coord_memory *m)
     return m->later_ms > 0 && m->state != COORD_PAUSING && m->state != COORD_PAUSED;
 }
 
+void agent_say_outdated(struct agent *agent, const struct request *request)
+{
+    agent_say(agent, LEVEL_UNUSUAL,
+              "%.80s is not installed, since an upgrade has come before its turn: request it again "
+              "if it fits the upgraded chain",
+              *request->version ? request->version : "the previous version");
+}
+
 /* Ends the queued installs of an earlier era. Their turn is cancelled, or else only restarts the node. */
 static bool end_outdated_requests(struct agent *agent)
 {
     struct coord_event cancel = {.kind = EVENT_OPERATOR};
-    char target[RUNTIME_TARGET_MAX];
-    snprintf(target, sizeof target, "%s", runtime_target(agent->runtime));
     if (!runtime_aim_instead(agent->runtime, "", NULL))
         return false;
-    agent_say(agent, LEVEL_UNUSUAL,
-              "%.80s is not installed, since an upgrade has come before its turn: request it again "
-              "if it fits the upgraded chain",
-              *target ? target : "the previous version");
+    agent_say_outdated(agent, requests_find_outdated(&agent->owner.requests));
     agent->guard.trial.record.wants_return = false;
     cancel.operator.command = COMMAND_CANCEL;
     if (requests_end_outdated(&agent->owner.requests) &&

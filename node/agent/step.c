@@ -132,8 +132,11 @@ void agent_show_head(struct agent *agent)
 static void follow_requests(struct agent *agent, const struct coord_event *event,
                             const struct coord_memory *before)
 {
+    const struct request *late = requests_find_outdated(&agent->owner.requests);
     requests_follow_turn(&agent->owner.requests, event, before, &agent->core.memory,
                          agent->runtime ? runtime_target(agent->runtime) : "");
+    if (late && late->stage == REQUEST_OUTDATED) /* the journal of a new chain has no turn for it */
+        agent_say_outdated(agent, late);
     agent_save_record(agent);
 }
 

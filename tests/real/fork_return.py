@@ -257,6 +257,7 @@ def play_forks(fleet: OperatedFleet) -> None:
     early.wait_until(lambda: early.read_request_stage(OUTDATED) != "waiting", f"no longer has {OUTDATED} queued")
     assert early.read_request_stage(OUTDATED) == "outdated", f"the request of node {EARLY} is {early.read_request_stage(OUTDATED)}"
     fleet.wait_on(NEW_CHAIN, send_transfer(fleet.hosts[HIDDEN[0]], NEW_CHAIN))
+    assert f"{OUTDATED} is not installed" in (early.dir / "agent.log").read_text(), "the queued patch was dropped without a word"
     check_network(fleet, NEW_CHAIN, {number: [*versions[number], NEXT] for number in NODES})
     for host in fleet.hosts:
         status = host.ask_status()
