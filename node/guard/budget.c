@@ -79,8 +79,9 @@ bool guard_has_trial_fixed_node(const struct agent *agent)
 {
     const struct trial_record *record = &agent->guard.trial.record;
     enum backup_health health = classify_node_health(agent, count_signatures(agent));
+    bool still_signs = health == BACKUP_SIGNING && agent->guard.trial.evidence.signatures > 0;
     return record->stage == TRIAL_INSTALLED && record->health == BACKUP_STUCK &&
-           (record->has_signed_last || agent_is_follower(agent)) &&
+           (record->has_signed_last || still_signs || agent_is_follower(agent)) &&
            (health == BACKUP_SIGNING || health == BACKUP_IN_SYNC);
 }
 
