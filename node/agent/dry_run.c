@@ -217,8 +217,9 @@ static void add_turn_estimate(const struct agent *agent, json_t *answer)
     struct validator_status status = status_compute(agent);
     status.wanted = true;
     status.why = status_find_blocker(agent, &status);
-    if (!status.why.lasts && group_explain_no_stop(agent).code) {
-        status.why = group_explain_no_stop(agent);
+    const struct agent_reason of_group = group_explain_no_stop(agent);
+    if (!status.why.lasts && of_group.code) {
+        status.why = of_group;
         status.why.lasts = true;
     }
     json_object_update_new(answer, status_build_json(agent, &status));
@@ -356,8 +357,7 @@ json_t *agent_begin_dry_run(struct agent *agent, struct control_client *client,
     bool is_binary_to_come = request.brings_file && runtime_traits(agent->runtime)->keeps_tree;
     if (request.question == ASK_REBOOT && !restart_takes_request(agent, &request) &&
         !is_binary_to_come)
-        (request.restore ? runtime_check_return : runtime_check)(agent->runtime, request.target,
-                                                                 on_version_checked);
+        runtime_check(agent->runtime, request.target, request.restore, on_version_checked);
     else
         measure_room_and_answer(agent);
     return NULL;

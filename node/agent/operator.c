@@ -345,8 +345,7 @@ static json_t *check_reboot(struct agent *agent, struct control_client *client,
     if (busy)
         return busy;
     guard_forget_version_name(agent);
-    (request->restore ? runtime_check_return : runtime_check)(agent->runtime, request->target,
-                                                              on_checked);
+    runtime_check(agent->runtime, request->target, request->restore, on_checked);
     return NULL;
 }
 

@@ -418,7 +418,7 @@ static void look(void *driver)
 
 /* --- upgrades --- */
 
-static const char *version(void *driver)
+static const char *get_version(void *driver)
 {
     return ((const struct driver *)driver)->node.seen.image;
 }
@@ -686,7 +686,7 @@ const struct runtime_driver runtime_docker = {
     .has_exited = has_exited,
     .pid = pid,
     .installed = installed,
-    .version = version,
+    .version = get_version,
     .checked_version = get_checked_image,
     .volume_binary = find_volume_binary,
     .beside = beside,

@@ -321,18 +321,11 @@ static void check_target(struct runtime *runtime, const char *target, bool needs
         runtime->driver->check(runtime->state, target);
 }
 
-void runtime_check(struct runtime *runtime, const char *target,
+void runtime_check(struct runtime *runtime, const char *target, bool returns,
                    void (*checked)(void *owner, bool ok, const char *text))
 {
     runtime->checked = checked;
-    check_target(runtime, target, true);
-}
-
-void runtime_check_return(struct runtime *runtime, const char *target,
-                          void (*checked)(void *owner, bool ok, const char *text))
-{
-    runtime->checked = checked;
-    check_target(runtime, target, false);
+    check_target(runtime, target, !returns);
 }
 
 void runtime_ahead(struct runtime *runtime, const char *target)

@@ -175,13 +175,9 @@ void runtime_rest(struct runtime *runtime);
 void runtime_closed(struct runtime *runtime, const char *why);
 
 /* Whether the target can be installed: its directory and binary, its image, are there. checked() once, never from within
- * the call. A second call replaces the first. */
-void runtime_check(struct runtime *runtime, const char *target,
+ * the call. A second call replaces the first. A version that `returns` with its data needs no room for a backup. */
+void runtime_check(struct runtime *runtime, const char *target, bool returns,
                    void (*checked)(void *owner, bool ok, const char *text));
-
-/* Does the same for a version that returns with its data, and so needs no room for a backup. */
-void runtime_check_return(struct runtime *runtime, const char *target,
-                          void (*checked)(void *owner, bool ok, const char *text));
 
 /* It is about to be installed while others wait: what can be done for that beside the running node is done. Again and again for one
  * target is once. */

@@ -115,8 +115,9 @@ static enum ready_state find_in_inner_tree(const struct agent *agent, const char
 
 bool versions_is_present(const struct agent *agent, const char *name)
 {
-    if (find_in_inner_tree(agent, name) != READY_NOTHING)
-        return find_in_inner_tree(agent, name) == READY_OK;
+    enum ready_state inner = find_in_inner_tree(agent, name);
+    if (inner != READY_NOTHING)
+        return inner == READY_OK;
     const struct next_binary *program = &agent->upgrade->program;
     if (get_kind(agent) == VERSIONS_AS_IMAGES) {
         const struct upgrade_image *image = find_image(agent, name);

@@ -431,7 +431,7 @@ static int obey(struct tool *tool, char *line)
     else if (strcmp(line, "health") == 0)
         take_health(tool, rest);
     else if (strcmp(line, "check") == 0)
-        runtime_check(tool->runtime, rest, on_checked);
+        runtime_check(tool->runtime, rest, false, on_checked);
     else if (strcmp(line, "ahead") == 0)
         runtime_ahead(tool->runtime, rest);
     else if (strcmp(line, "plan") == 0)
