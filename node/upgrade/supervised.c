@@ -234,7 +234,10 @@ bool supervised_awaits_target(const struct agent *agent)
     if (!at_height->is_supervised || agent->upgrade->program.kind == VERSIONS_IN_TREE ||
         !*at_height->plan.name || agent_is_in_maintenance(agent))
         return false;
-    return is_starting || at_height_get_failing_name(agent) ||
+    bool does_nothing = at_height->trial.plan.height > 0 && agent->upgrade->node.is_silent &&
+                        zclock_mono() - at_height->supervised.started_ms >= OPENING_MS &&
+                        !agent->alarm.is_migrating && !agent->alarm.might_migrate_unseen;
+    return is_starting || does_nothing || at_height_get_failing_name(agent) ||
            height_find_due_plan(&at_height->facts).height > 0;
 }
 
