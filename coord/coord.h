@@ -177,6 +177,12 @@ static inline bool coord_in_maintenance(const struct coord_memory *m)
     return m->state == COORD_OFFLINE && m->errand == ERRAND_MAINTENANCE;
 }
 
+/* Returns whether the validator's latest transaction about its membership has brought it back. */
+static inline bool coord_was_unpaused(const struct coord_memory *m)
+{
+    return m->entered.n > 0 && m->entered.n == m->membership.n;
+}
+
 enum coord_event_kind {
     EVENT_START, /* the agent starts, with what its journal held */
     EVENT_BLOCK, /* the chain has block `height`; view has taken in at least that block, and its results if it holds

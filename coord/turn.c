@@ -6,8 +6,6 @@
 
 #define LEAVE_BLOCKS 3 /* from a pause to the set without it, and one more */
 #define NODE_LAG_MAX 2
-#define BLIND_MS                                                                                   \
-    30000            /* without a block, after which no other node is known to pass an unpause on */
 #define JOINS_KEPT 2 /* of J, never spent on moving the chain */
 
 /* Our node shows the chain as it is. Not so while it is down: then the head is old, the view may have forgotten
@@ -487,45 +485,67 @@ static bool is_work_over(const struct step *s)
                                      turn_node_in_step(s->c, s->view)));
 }
 
+/* With the node down our head is old. What has been committed since is known to the view, if others feed it,
+ * or guessed from the time that has passed; a timeout that lies behind would be no transaction at all. */
+static struct height height_by_now(const struct step *s)
+{
+    struct height known = view_head(s->view);
+    const struct view_pulse *p = view_pulse(s->view, known);
+    int64_t block_ms = view_block_ms(s->view, known);
+    if (!must_return(s) || !p || block_ms <= 0)
+        return s->c->head;
+    int64_t since_ms = instant_since(rules_chain_now(s->c, s->event->now), p->time);
+    return height_after(known, since_ms > 0 ? (uint64_t)(since_ms / block_ms) : 0);
+}
+
+/* May the transaction that asks back into the set be sent? One of before that died unseen does not stand in its
+ * way; but a pause must be known to be dead, since behind an unpause it would stop the chain for good. */
+static bool may_send_return(const struct step *s)
+{
+    const struct coord_flight *flight = &s->c->memory.flight;
+    bool dead = view_head(s->view).n >= flight->timeout.n ||
+                (flight->kind != TX_PAUSE && height_by_now(s).n > flight->timeout.n);
+    return may_send(s) || (must_return(s) && dead);
+}
+
+static struct height timeout_of_return(const struct step *s)
+{
+    return must_return(s) && !alone_is_blind(s->view) ? height_after(height_by_now(s), JOIN_BLOCKS)
+                                                      : timeout_soon(s);
+}
+
 bool turn_stays_down(const struct coord *c)
 {
     return c->policy->heeds_node && coord_in_maintenance(&c->memory) &&
            !(c->node.known && c->node.reachable) && !c->memory.flight.refused;
 }
 
-static bool was_unpaused(const struct coord_memory *m)
-{
-    return m->entered.n > 0 && m->entered.n == m->membership.n;
-}
-
 bool turn_owes_unpause(const struct coord *c, const struct view *view)
 {
     bool is_out_otherwise =
         c->own.known && (c->own.status == COORD_JAILED || c->own.status == COORD_INACTIVE);
-    return !was_unpaused(&c->memory) && !is_out_otherwise &&
-           !(view_pulse(view, c->head) && coord_in_set(c, view));
+    bool has_head = view_pulse(view, c->head) != NULL;
+    bool is_entering = coord_was_unpaused(&c->memory) &&
+                       (!has_head || c->head.n <= c->memory.entered.n + LEAVE_BLOCKS);
+    return !is_entering && !is_out_otherwise && !(has_head && coord_in_set(c, view));
 }
 
-struct instant turn_find_unpause_deadline(const struct coord *c)
-{
-    return instant_after(c->head_seen, BLIND_MS);
-}
-
-/* Unpauses the validator through other nodes before an upgrade, and leaves its own down. If no
- * other shows blocks, the chain comes first: the maintenance ends, so that the node can send that. */
+/* Unpauses the validator through other nodes before an upgrade, and leaves its own down. They have
+ * half of the margin. Then the chain comes first: the maintenance ends, so that the node can send it. */
 static void unpause_in_maintenance(struct step *s)
 {
-    if (was_unpaused(&s->c->memory) && s->c->memory.pause.n > 0) {
+    if (coord_was_unpaused(&s->c->memory) && s->c->memory.pause.n > 0) {
         s->c->memory.pause = HEIGHT_NONE; /* a later one is the chain's */
         s->dirty = true;
     }
     if (!must_return(s) || !turn_owes_unpause(s->c, s->view))
         return;
-    if (s->event->now.ms >= turn_find_unpause_deadline(s->c).ms) {
+    int64_t left_ms = instant_since(s->c->plan.upgrade_time, rules_chain_now(s->c, s->event->now));
+    if (left_ms < rules_return_ms(s->c, s->view) / 2) {
         forced_return(s);
     } else if (!turn_in_flight(s)) {
         say_forced(s);
-        step_send(s, TX_UNPAUSE, timeout_soon(s), 0);
+        step_send(s, TX_UNPAUSE, timeout_of_return(s), 0);
     }
 }
 
@@ -596,35 +616,6 @@ void turn_sync(struct step *s)
     } else if (!forced_return(s)) {
         turn_keep_up(s);
     }
-}
-
-/* With the node down our head is old. What has been committed since is known to the view, if others feed it,
- * or guessed from the time that has passed; a timeout that lies behind would be no transaction at all. */
-static struct height height_by_now(const struct step *s)
-{
-    struct height known = view_head(s->view);
-    const struct view_pulse *p = view_pulse(s->view, known);
-    int64_t block_ms = view_block_ms(s->view, known);
-    if (!must_return(s) || !p || block_ms <= 0)
-        return s->c->head;
-    int64_t since_ms = instant_since(rules_chain_now(s->c, s->event->now), p->time);
-    return height_after(known, since_ms > 0 ? (uint64_t)(since_ms / block_ms) : 0);
-}
-
-/* May the transaction that asks back into the set be sent? One of before that died unseen does not stand in its
- * way; but a pause must be known to be dead, since behind an unpause it would stop the chain for good. */
-static bool may_send_return(const struct step *s)
-{
-    const struct coord_flight *flight = &s->c->memory.flight;
-    bool dead = view_head(s->view).n >= flight->timeout.n ||
-                (flight->kind != TX_PAUSE && height_by_now(s).n > flight->timeout.n);
-    return may_send(s) || (must_return(s) && dead);
-}
-
-static struct height timeout_of_return(const struct step *s)
-{
-    return must_return(s) && !alone_is_blind(s->view) ? height_after(height_by_now(s), JOIN_BLOCKS)
-                                                      : timeout_soon(s);
 }
 
 static void send_return(struct step *s)

@@ -99,12 +99,10 @@ static struct instant forced_return_at(const struct coord *c, const struct view 
     if (turn_stays_down(c) && !turn_owes_unpause(c, view))
         return INSTANT_NEVER;
     int64_t left_ms = instant_since(c->plan.upgrade_time, c->head_time);
-    int64_t margin_ms = rules_return_ms(c, view);
+    bool is_sent = turn_stays_down(c) && c->memory.flight.kind != TX_OTHER;
+    int64_t margin_ms = rules_return_ms(c, view) / (is_sent ? 2 : 1);
     struct instant last =
         instant_after(c->head_seen, left_ms > margin_ms ? left_ms - margin_ms : 0);
-    if (turn_stays_down(c) && c->memory.flight.kind != TX_OTHER &&
-        turn_find_unpause_deadline(c).ms > last.ms)
-        last = turn_find_unpause_deadline(c);
     return instant_after(last, 1);
 }
 

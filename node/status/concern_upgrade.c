@@ -184,8 +184,9 @@ static void report_node_unready(const struct agent *agent, const json_t *plan, i
     else if (asks)
         concern = concern_add(
             all, MESSAGE_UNREADY, level, about, 0,
-            "upgrade %.60s %s, and will not start here until you confirm it: `stagger upgrade go`",
-            in_text(plan, "name"), when);
+            "upgrade %.60s %s, and will not start here until you confirm it%s: `stagger upgrade go`",
+            in_text(plan, "name"), when,
+            agent_is_in_maintenance(agent) ? " for the node in maintenance" : "");
     concern_set_remedy(agent, concern, find_plan_remedy(agent, plan));
     if (concern && in_ms != FEW_READY_MS)
         concern->due_ms = agent_now().ms + in_ms;

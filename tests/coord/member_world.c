@@ -238,7 +238,8 @@ static void carry_send(struct member_world *w, const struct coord_effect *e)
         w->refused_code = fate == FATE_REFUSED ? 4 : 30;
         return;
     }
-    send.at = fate == FATE_LOST ? HEIGHT_NEVER : fate == FATE_FAILED ? HEIGHT_NONE : send.at;
+    send.at = fate == FATE_LOST ? HEIGHT_NEVER : send.at;
+    send.fails = fate == FATE_FAILED;
     w->pool[w->pool_count++] = send;
 }
 

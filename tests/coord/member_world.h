@@ -60,6 +60,7 @@ struct world_send {
     enum tx_kind kind;
     struct height at, timeout; /* our head when it was sent */
     uint32_t class_minutes, charter;
+    bool fails;  /* in its block, with code 9 */
     bool urgent; /* to return without a YES vote, by the clock */
 };
 

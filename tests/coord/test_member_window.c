@@ -219,19 +219,23 @@ static void show_blocks_of_others(struct member_world *w, uint32_t count)
     }
 }
 
-/* The first unpause is lost. When the chain has paused the validator at the upgrade, none follows. */
+/* A restart of the agent changes nothing. When the chain has paused the validator at the upgrade, no unpause follows. */
 static void no_yes_vote_starts_no_node_in_maintenance(void **state)
 {
     (void)state;
     struct member_world *w = stop_node_for_maintenance();
-    world_fate(w, TX_UNPAUSE, FATE_LOST, 1);
-    show_blocks_of_others(w, 28);
+    show_blocks_of_others(w, 9);
+    world_kill(w);
+    world_blocks(w, 3);
+    world_start(w, JOURNAL_KEPT);
+    world_plan(w, 18 * WORLD_BLOCK_MS, false);
+    show_blocks_of_others(w, 18);
     assert_true(world_in_set(w, US));
     world_put(w, US, false);
     w->self.status = COORD_IS_PAUSED;
     show_blocks_of_others(w, 5);
     world_wait(w, 10 * MINUTE_MS);
-    assert_int_equal(world_sent(w, TX_UNPAUSE), 2);
+    assert_int_equal(world_sent(w, TX_UNPAUSE), 1);
     assert_true(coord_in_maintenance(&w->core.memory));
     assert_false(world_told(w, "run start"));
     world_event(w, (struct coord_event){.kind = EVENT_PLAN});
@@ -240,17 +244,31 @@ static void no_yes_vote_starts_no_node_in_maintenance(void **state)
     assert_true(world_in_set(w, US));
 }
 
+static void no_yes_vote_ends_a_second_pause_in_the_same_maintenance(void **state)
+{
+    (void)state;
+    struct member_world *w = stop_node_for_maintenance();
+    show_blocks_of_others(w, 14);
+    world_put(w, US, false);
+    w->self.status = COORD_IS_PAUSED;
+    show_blocks_of_others(w, 10);
+    assert_int_equal(world_sent(w, TX_UNPAUSE), 2);
+    assert_true(world_in_set(w, US));
+}
+
+/* The others refuse the unpause or swallow it, and show further blocks or none. */
 static void no_yes_vote_ends_a_maintenance_if_no_other_node_helps(void **state)
 {
     (void)state;
-    for (enum world_fate fate = FATE_LOST; fate <= FATE_REFUSED; fate++) {
-        struct member_world *w = stop_node_for_maintenance();
-        world_fate(w, TX_UNPAUSE, fate, 1);
-        show_blocks_of_others(w, 11);
-        world_wait(w, MINUTE_MS);
-        world_tell_node(w);
-        assert_true(world_told(w, "run start"));
-    }
+    for (enum world_fate fate = FATE_LOST; fate <= FATE_REFUSED; fate++)
+        for (uint32_t blocks = 11; blocks <= 22; blocks += 11) {
+            struct member_world *w = stop_node_for_maintenance();
+            world_fate(w, TX_UNPAUSE, fate, 9);
+            show_blocks_of_others(w, blocks);
+            world_wait(w, (int64_t)(22 - blocks) * WORLD_BLOCK_MS);
+            world_tell_node(w);
+            assert_true(world_told(w, "run start"));
+        }
 }
 
 /* It was started, and hangs. */
@@ -448,6 +466,7 @@ int main(void)
         cmocka_unit_test_teardown(no_yes_vote_and_all_of_us_down, end),
         cmocka_unit_test_teardown(no_yes_vote_starts_no_node_in_maintenance, end),
         cmocka_unit_test_teardown(no_yes_vote_ends_a_maintenance_if_no_other_node_helps, end),
+        cmocka_unit_test_teardown(no_yes_vote_ends_a_second_pause_in_the_same_maintenance, end),
         cmocka_unit_test_teardown(no_yes_vote_and_the_node_hangs, end),
         cmocka_unit_test_teardown(a_forced_return_does_not_forget_the_node, end),
         cmocka_unit_test_teardown(a_refused_unpause_does_not_repeat_a_step, end),
