@@ -36,7 +36,7 @@ static bool is_mute_for_wrong_key(const struct agent *agent, const struct coord_
 static bool is_restart_harmless(const struct agent *agent, const struct coord_node *node)
 {
     bool is_stuck = guard_is_left_behind(agent) && guard_is_node_stalled(agent);
-    bool crashes = guard_is_crashing(agent) && !node->reachable;
+    bool crashes = (guard_is_crashing(agent) || agent_turn_cannot_start(agent)) && !node->reachable;
     bool is_overdue =
         agent->alarm.answer == ALARM_RINGS && agent->turn.asked_ms > agent->alarm.evidence.made_ms;
     return agent->core.memory.errand == ERRAND_REBOOT && !agent_is_upgrading(agent) &&

@@ -184,9 +184,12 @@ void guard_count_block(struct agent *agent, const struct view *view, struct heig
     struct instant at = is_new ? agent_now() : pulse->time;
     record->counted = height;
     record->counted_at = at.ms > record->counted_at.ms ? at : record->counted_at;
-    trial->is_unsaved |= record->account.missed != missed ||
-                         record->has_signed_last != trial->evidence.has_signed_last;
-    record->has_signed_last = trial->evidence.has_signed_last;
+    /* The previous version's last signature can arrive after the install. */
+    bool can_be_its_own = record->has_signed_last || own->answers || !agent->follow.ready;
+    bool has_signed =
+        sign == '.' ? record->has_signed_last : trial->evidence.has_signed_last && can_be_its_own;
+    trial->is_unsaved |= record->account.missed != missed || record->has_signed_last != has_signed;
+    record->has_signed_last = has_signed;
 }
 
 /* Resumes counting missed blocks after a maintenance. What the chain tolerates has shrunk by the

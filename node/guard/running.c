@@ -81,6 +81,9 @@ void guard_poll_reported_version(struct agent *agent, bool answers)
     if (!answers || agent->node.step != STEP_NONE) {
         naming->is_reported = false;
         naming->due_ms = 0;
+        if (naming->ticket != 0) /* that was a question to an earlier run */
+            rpc_cancel(agent->rpc, naming->ticket);
+        naming->ticket = 0;
     } else if ((is_awaited || is_due) && naming->ticket == 0) {
         naming->ticket = rpc_call(agent->rpc, "abci_info", NULL, 0, on_version_reported, naming);
     }

@@ -286,6 +286,8 @@ static enum coord_step_kind begin_install(struct agent *agent)
         begin_rollback(agent);
     if (record->stage == TRIAL_RETURNING)
         return guard_choose_return_step(target);
+    if (*target && strcmp(target, record->version) != 0) /* that was a different version */
+        record->has_signed_last = false;
     if (*target || record->stage == TRIAL_BEGUN)
         snprintf(record->version, sizeof record->version, "%s", target);
     set_trial_stage(agent, TRIAL_INSTALLED);
@@ -304,6 +306,19 @@ static bool is_rollback_barred(const struct agent *agent)
                                     (record->was_upgrade_due || has_reached_upgrade(agent)));
 }
 
+/* Returns whether a person has installed a further version since the rollback began. That
+ * might be of a later era, of which the agent has seen nothing. */
+static bool was_replaced_by_hand(const struct agent *agent)
+{
+    const struct runtime *runtime = agent->runtime;
+    const struct trial_record *record = &agent->guard.trial.record;
+    const char *installed = runtime_installed(runtime), *target = runtime_target(runtime);
+    bool is_requested = *target && strncmp(installed, target, strlen(target)) == 0;
+    return record->stage == TRIAL_RETURNING && record->has_started && *installed && !is_requested &&
+           !runtime_is_installed(runtime, record->version) &&
+           !runtime_is_installed(runtime, runtime_previous(runtime));
+}
+
 /* Records that the node is started with the version on trial. */
 static void note_start(struct agent *agent)
 {
@@ -317,6 +332,8 @@ static void note_start(struct agent *agent)
 enum coord_step_kind guard_begin_step(struct agent *agent, enum coord_step_kind step)
 {
     enum coord_step_kind actual = step;
+    if (step == STEP_RESTORE && was_replaced_by_hand(agent))
+        guard_note_switch(agent);
     if (step == STEP_STOP && agent->core.memory.errand == ERRAND_REBOOT)
         begin_change(agent);
     else if (step == STEP_REINIT)

@@ -255,8 +255,9 @@ bool agreed_has_exited_silently(const struct agent *agent)
     if (!agent->runtime || agent->node.step != STEP_NONE ||
         runtime_health(agent->runtime) == RUNTIME_UP || !has_loaded_plan(record))
         return false;
-    if (runtime_falls(agent->runtime) == 0 && !runtime_has_exited(agent->runtime))
-        return record->has_exited;
+    if (runtime_falls(agent->runtime) == 0 && !runtime_has_exited(agent->runtime) &&
+        !record->has_exited)
+        return false;
     bool is_unknown = (!agent_is_ready(agent) || agent->upgrade->node.is_catching_up) &&
                       !agent->node.facts.has_logged_failure && !is_height_out_of_reach(agent);
     return (is_unknown || has_height_come(agent)) && agreed_is_halt_unlogged(agent);

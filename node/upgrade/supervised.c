@@ -234,7 +234,7 @@ bool supervised_awaits_target(const struct agent *agent)
     if (!at_height->is_supervised || agent->upgrade->program.kind == VERSIONS_IN_TREE ||
         !*at_height->plan.name || agent_is_in_maintenance(agent))
         return false;
-    bool does_nothing = at_height->trial.plan.height > 0 && agent->upgrade->node.is_silent &&
+    bool does_nothing = at_height->trial.plan.height > 0 && !agent->guard.progress.answers &&
                         zclock_mono() - at_height->supervised.started_ms >= OPENING_MS &&
                         !agent->alarm.is_migrating && !agent->alarm.might_migrate_unseen;
     return is_starting || does_nothing || at_height_get_failing_name(agent) ||

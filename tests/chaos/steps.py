@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from .ending import follow_advice
+from .ending import repair_by_hand, follow_advice
 from .history import FOREVER, Actor, Event, Version
 from .host.agent import CONFIG
 from .host.driver_process import TREE
@@ -156,6 +156,14 @@ async def work_without_agent(host: Host, work: str, choice: int, seconds: float,
         if starts_node:
             await host.start_node_by_hand()
         await host.start_agent()
+
+
+async def replace_failed_version(host: Host) -> None:
+    """The rollback does not start either, so the operator brings a snapshot and a further version. They have to stay."""
+    await repair_by_hand(host, replaces_binary=True)
+    own = host.driver.find_installed()
+    await asyncio.sleep(90)
+    assert host.driver.find_installed() == own, "a rollback has replaced the operator's version"
 
 
 # --- accidents ---
@@ -374,5 +382,6 @@ STEPS = {
     "roll back": StepKind(roll_back, 0, {"options": ("--expected 1m", "--expected 1m --restore")}),
     "compare dry runs": StepKind(compare_dry_runs, 0, {"task": tuple(TASKS)}, is_awaited=True),
     "end the node without the agent": StepKind(end_node_without_agent, 0, {"panics": (True, False)}, is_awaited=True),
+    "replace a failed version by hand": StepKind(replace_failed_version, 0, is_awaited=True),
     "do nothing": StepKind(let_time_pass, 0),
 }

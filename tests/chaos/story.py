@@ -263,6 +263,13 @@ def draw_rollback_story(seed: int) -> Story:
     return Story(story.host, [patch, undo, *story.steps[1:3]])
 
 
+def draw_failed_rollback_story(seed: int) -> Story:
+    """A patch converts data that have no backup, and fails after its turn. These drivers see what is installed."""
+    patch = {"do": "insist on a version", "after": "time", "wait": 0, "version": {"behaviour": "exits late", "seconds": 80, "converts_data": True}}
+    return Story({"chain": "dcl", "driver": ("docker", "process")[seed % 2], "backups": "off"},
+                 [patch, {"do": "replace a failed version by hand", "after": "start", "wait": 360}])
+
+
 # Seeds whose stories concentrate on one subject. All others get a general story.
 SUBJECTS: dict[range, Callable[[int], Story]] = {
     range(2001, 2101): draw_agreed_story,
@@ -276,6 +283,7 @@ SUBJECTS: dict[range, Callable[[int], Story]] = {
     range(3341, 3357): draw_dry_run_story,
     range(3357, 3401): draw_rollback_story,
     range(3401, 3405): draw_panic_story,
+    range(3405, 3407): draw_failed_rollback_story,
 }
 
 

@@ -223,9 +223,15 @@ class Node:
 
     def write_data(self, **changes: float | str) -> None:
         self.mark = dataclasses.replace(self.mark, **changes)  # type: ignore[arg-type]
-        for place, folder in self.folders.items():
-            write_mark(folder, place, self.mark)
-            mark_synced(folder / MARK_FILE)
+        with contextlib.ExitStack() as stack:  # the process can exit at any moment, and its paths go with it
+            held = {}
+            for place, folder in self.folders.items():
+                held[place] = os.open(folder, os.O_PATH)
+                stack.callback(os.close, held[place])
+            for place, descriptor in held.items():
+                folder = Path(f"/proc/self/fd/{descriptor}")
+                write_mark(folder, place, self.mark)
+                mark_synced(folder / MARK_FILE)
 
     def show_busy(self, busy: bool) -> None:
         self.busy_since = self.busy_since or now()

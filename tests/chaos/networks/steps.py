@@ -41,8 +41,8 @@ async def send_transaction(cluster: Cluster, validator: int, *words: str) -> boo
     return False
 
 
-async def vote_for_plan(cluster: Cluster, upgrade: Upgrade) -> bool:
-    """Returns whether all have voted YES. KIRA's chain can stop for good otherwise, which no agent can help."""
+async def vote_for_plan(cluster: Cluster, upgrade: Upgrade, absent: int | None) -> bool:
+    """Returns whether all but the absent one have voted YES. KIRA's chain can stop for good otherwise, which no agent can help."""
     chain_id, number = cluster.chains.present.genesis.chain_id, len(cluster.history.upgrades)
     next_id = f"kira-devnet-{number + 1}" if upgrade.kind == "fork" else chain_id
     image = ["--resource", f"sekai,node@sha256:{make_id(upgrade.software)},{upgrade.software},"] * (upgrade.kind == "rolling")  # for Docker
@@ -52,7 +52,7 @@ async def vote_for_plan(cluster: Cluster, upgrade: Upgrade) -> bool:
         return False
     cluster.proposals += 1
     return all(await asyncio.gather(*(send_transaction(cluster, validator, "vote", "--proposal", str(cluster.proposals), "--option", "yes")
-                                      for validator in range(cluster.layout.validators))))
+                                      for validator in range(cluster.layout.validators) if validator != absent)))
 
 
 async def prepare_host(host: NetworkHost, upgrade: Upgrade, version: Drawn) -> None:
@@ -88,7 +88,7 @@ def is_ready_for_plan(cluster: Cluster) -> bool:
     return now() - cluster.chains.present.last_block_at < 2 * BLOCK_S
 
 
-async def upgrade_network(host: NetworkHost, kind: str, seconds: float, version: Drawn, bad_build: str) -> None:
+async def upgrade_network(host: NetworkHost, kind: str, seconds: float, version: Drawn, bad_build: str, votes: bool = True) -> None:
     """It is due in so many seconds after the vote. With `bad_build`, this host's binary behaves so, and not as those of the others."""
     cluster, history = host.cluster, host.cluster.history
     async with cluster.planning:
@@ -102,7 +102,7 @@ async def upgrade_network(host: NetworkHost, kind: str, seconds: float, version:
         upgrade = Upgrade(kind, software, version["behaviour"], era, now(), due_at, history.present_chain)
         history.upgrades.append(upgrade)
         with cluster.root.enter():
-            upgrade.is_scheduled = await vote_for_plan(cluster, upgrade)
+            upgrade.is_scheduled = await vote_for_plan(cluster, upgrade, None if votes else host.network.own_number)
     if not upgrade.is_scheduled:
         cluster.recorder.log("story", "the plan has not got all votes")
         return

@@ -131,6 +131,15 @@ def draw_work_at_upgrade(chance: random.Random, host: int) -> dict[str, Any]:
     return step | {"after": "the beginning", "wait": 0} | ({"version": {"behaviour": "hangs"}} if work == "a turn" and chance.random() < 0.5 else {})
 
 
+def draw_missed_vote_story(seed: int) -> Story:
+    """A validator is in maintenance from before the vote until after the upgrade. Its agent has to unpause it, and start nothing."""
+    work = {"do": "maintain", "work": "nothing", "choice": 0, "seconds": 480, "end": "unpause", "wait": 0}
+    upgrade = {"do": "upgrade the network", "kind": ("switch", "fork")[seed % 2], "seconds": 150, "bad_build": "", "votes": False,
+               "version": {"behaviour": "good"}, "wait": 60}
+    return Story({"chain": "kira, 5 validators", "1 driver": ("systemd", "docker")[seed % 2]},
+                 [step | {"after": "the beginning", "host": 1} for step in (work, upgrade)])
+
+
 def draw_network_story(seed: int) -> Story:
     chance, plot = random.Random(f"{seed} network"), find_plot(seed)
     steps: list[dict[str, Any]] = []
