@@ -22,6 +22,7 @@
 #include "node/backup/backup.h"
 #include "node/home/places.h"
 #include "node/backup/tree.h"
+#include "proto/base/encoding.h"
 #include "proto/base/input.h"
 #include "node/base/marked.h"
 #include "node/backup/swap.h"
@@ -30,6 +31,7 @@
 #define HELD PLACE_HELD
 #define MARK ".stagger-attempt" /* in data that were made for one */
 #define PLAN "plan"
+#define DIGESTS "digests"
 #define STORE_END "-upgrade"
 #define GENESIS "genesis.json"
 #define DRAFT ".stagger-genesis"
@@ -399,6 +401,32 @@ static bool build_attempt_data(const struct attempt_work *work, const char *fold
            write_text_file(work, data, MARK, line);
 }
 
+static bool write_digests(const struct attempt_work *work, const char *folder,
+                          const uint8_t genesis[HASH_SIZE])
+{
+    uint8_t state[HASH_SIZE];
+    char whole[HEX_TEXT(HASH_SIZE)], bare[HEX_TEXT(HASH_SIZE)], line[SMALL];
+    if (!attempt_hash_state(work, folder, state))
+        return false;
+    hex_encode(genesis, HASH_SIZE, whole);
+    hex_encode(state, HASH_SIZE, bare);
+    snprintf(line, sizeof line, "%s %s\n", whole, bare);
+    return write_text_file(work, folder, DIGESTS, line);
+}
+
+void attempt_read_state_digest(const char *home, uint32_t attempt, const uint8_t genesis[HASH_SIZE],
+                               uint8_t state[HASH_SIZE])
+{
+    struct fault ignored;
+    struct attempt_work work = {.fault = &ignored};
+    char name[32], whole[HEX_TEXT(HASH_SIZE)], bare[SMALL];
+    snprintf(name, sizeof name, "%" PRIu32 "/" DIGESTS, attempt);
+    hex_encode(genesis, HASH_SIZE, whole);
+    if (!locate_upgrade_folder(home, &work) || !read_plan_note(work.store, name, whole, bare) ||
+        !hex_decode(bare, strlen(bare), state, HASH_SIZE))
+        memset(state, 0, HASH_SIZE);
+}
+
 /* Creates the folder `part` with the attempt's data, and its genesis.json if it needs one, whose
  * SHA-256 goes to `genesis`. */
 static bool build_attempt_folder(const struct attempt_work *work, const char *part,
@@ -406,6 +434,7 @@ static bool build_attempt_folder(const struct attempt_work *work, const char *pa
 {
     return create_owned_folder(work, part) &&
            (work->attempt->rung.form == FORM_DATA || attempt_write_genesis(work, part, genesis)) &&
+           (work->attempt->rung.form != FORM_RETURNED || write_digests(work, part, genesis)) &&
            build_attempt_data(work, part);
 }
 

@@ -9,6 +9,7 @@
  *         genesis.json           the chain's original genesis
  *         halt/                  the data of the halt, once an attempt has replaced them; read only
  *         0/data, genesis.json   made for attempt 0, with `export`, the state that it was made from
+ *         1/digests              of a returned genesis: with the version that it names, and without
  *
  *     attempt_make()      copies the data of the halt --> N/data
  *                         or converts the old binary's export into the next genesis or the
@@ -88,6 +89,11 @@ MUST_CHECK bool attempt_hide_signing_state(const char *home, struct fault *fault
 /* Gives the signing state its normal name again, before the node is started. It can be repeated. */
 MUST_CHECK bool attempt_unhide_signing_state(const char *home, struct fault *fault);
 
+/* Reads the SHA-256 that the attempt's returned genesis has without its version. It is all zero for
+ * any other genesis, and for one that an earlier release has built. */
+void attempt_read_state_digest(const char *home, uint32_t attempt, const uint8_t genesis[HASH_SIZE],
+                               uint8_t state[HASH_SIZE]);
+
 /* --- attempt_genesis.c --- */
 
 struct attempt_work {
@@ -109,5 +115,9 @@ MUST_CHECK bool attempt_set_owner(const struct attempt_work *work, const char *p
  * from a node that runs it. `genesis` receives its SHA-256. */
 MUST_CHECK bool attempt_write_genesis(const struct attempt_work *work, const char *folder,
                                       uint8_t genesis[HASH_SIZE]);
+
+/* Computes the SHA-256 of FOLDER/genesis.json without app_state.upgrade.version. */
+MUST_CHECK bool attempt_hash_state(const struct attempt_work *work, const char *folder,
+                                   uint8_t state[HASH_SIZE]);
 
 #endif

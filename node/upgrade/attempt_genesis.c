@@ -1,6 +1,6 @@
 /* Makes the genesis of an attempt from the state at the halt, or downloads it from a node that
  * runs it. The agents compare digests to check it, so all of them must write the same genesis as
- * the same bytes. */
+ * the same bytes, but for the version in a returned one. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -80,6 +80,37 @@ static bool generate_default_genesis(const struct attempt_work *work, char *cons
     return good;
 }
 
+static const struct state_part *find_version(struct state *genesis)
+{
+    return state_find(state_find(state_find(state_root(genesis), "app_state"), "upgrade"),
+                      "version");
+}
+
+/* Hashes the genesis at `from` with this JSON text as its version, or with none, and writes it to `to`
+ * unless that is NULL. */
+static bool write_with_version(const char *from, const char *version, const char *to,
+                               uint8_t hash[HASH_SIZE], struct fault *fault)
+{
+    const struct edit edit = {"app_state.upgrade.version", version};
+    struct state *genesis = state_open(from, fault);
+    struct output *output = genesis ? output_begin(to, fault) : NULL;
+    const struct state_sink sink = output_get_sink(output);
+    bool good = output &&
+                edit_write_state(genesis, &edit, find_version(genesis) ? 1 : 0, &sink, fault) &&
+                output_write_text(output, "\n");
+    good = output_end(&output, good, hash, NULL, fault);
+    state_close(&genesis);
+    return good;
+}
+
+bool attempt_hash_state(const struct attempt_work *work, const char *folder,
+                        uint8_t state[HASH_SIZE])
+{
+    char path[COSMOVISOR_PATH_MAX];
+    snprintf(path, sizeof path, "%.3000s/genesis.json", folder);
+    return write_with_version(path, NULL, NULL, state, work->fault);
+}
+
 /* Writes a genesis to `path`, and its SHA-256 to `genesis`. With `rollback`, it converts the export
  * `state` for the old binary. With NULL, it copies the downloaded genesis `state` in canonical
  * form; for a rollback it adds the plan's time to rollback_times, a field that nodes leave out. */
@@ -126,8 +157,7 @@ static bool write_rollback_genesis(const struct attempt_work *work, struct state
                                    struct state *example, const char *path,
                                    uint8_t genesis[HASH_SIZE])
 {
-    const struct state_part *modules = state_find(state_root(example), "app_state");
-    const struct state_part *part = state_find(state_find(modules, "upgrade"), "version");
+    const struct state_part *part = find_version(example);
     struct genesis_plan_file plan;
     struct rollback rollback = {.plan = &plan, .height = work->attempt->rung.first.n};
     size_t size;
@@ -228,6 +258,24 @@ static bool fetch_genesis_from_node(const struct attempt_work *work, struct sess
            fault_within(work->fault, rpc_endpoint_url(chain_rpc(session_chain(session)), node));
 }
 
+/* Makes a returned genesis that was downloaded name the version of this host's binary, which refuses
+ * any other. It stays as it is if that binary does not tell. */
+static bool adopt_returned_genesis(const struct attempt_work *work, const char *path,
+                                   uint8_t genesis[HASH_SIZE])
+{
+    char example_path[PROGRAM_PATH_MAX];
+    size_t size;
+    struct state *example = generate_default_genesis(work, work->attempt->program, example_path)
+                                ? state_open(example_path, work->fault)
+                                : NULL;
+    const struct state_part *part = example ? find_version(example) : NULL;
+    char *version = part ? state_text(example, part, SMALL, &size, work->fault) : NULL;
+    bool good = !version || write_with_version(path, version, path, genesis, work->fault);
+    free(version);
+    state_close(&example);
+    return good;
+}
+
 /* Tries each node until one provides the attempt's genesis. The fault says both why it was
  * needed and why it is not available. */
 static bool fetch_genesis_from_others(const struct attempt_work *work, const char *path,
@@ -244,6 +292,8 @@ static bool fetch_genesis_from_others(const struct attempt_work *work, const cha
     for (uint32_t i = 0; !good && i < count; i++)
         good = fetch_genesis_from_node(work, session, i, path, genesis);
     session_close(&session);
+    if (good && work->attempt->rung.form == FORM_RETURNED)
+        return adopt_returned_genesis(work, path, genesis);
     const struct fault other = *work->fault;
     return good ||
            fault_set(work->fault, "%.170s; the others' genesis: %.190s", why.text, other.text);

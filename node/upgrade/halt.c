@@ -195,6 +195,7 @@ static void start_state_machine(struct halt *halt)
     ladder_init(&halt->core, &halt->policy);
     if (halt->kept.memory.state == LADDER_NONE)
         return;
+    voters_note_genesis(halt, halt->kept.memory.attempt, halt->kept.memory.genesis);
     dispatch_event(halt, event);
     set_gossip_plan(halt);
     voters_read_gossip(halt);

@@ -90,6 +90,7 @@ struct halt {
     char hindrance[FAULT_MAX]; /* what the home lacks, with the remedy; or "" */
     void (*event)(struct halt *halt, struct ladder_event event); /* passes an event to halt.c */
     struct halt_voters voters;
+    struct statement built; /* attempt, genesis and state of the latest build */
     struct halt_rehearsal rehearsal;
     struct halt_checksum announced;
     struct halt_steps work;
@@ -186,6 +187,8 @@ MUST_CHECK bool voters_replace(struct halt *halt, struct journal_voter *voters, 
 /* Copies each validator's latest gossip record into halt->voters.roll, the table from which the
  * state machine sums voting power. */
 void voters_read_gossip(struct halt *halt);
+/* Does the same after this node has built that genesis, which can make those of others the same. */
+void voters_note_genesis(struct halt *halt, uint32_t attempt, const uint8_t genesis[HASH_SIZE]);
 /* Appends the validators that count in the upgrade to the journal, unless it has this list
  * already. */
 void voters_save(struct halt *halt);

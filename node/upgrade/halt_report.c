@@ -235,6 +235,8 @@ static struct statement build_own_statement(const struct halt *halt)
         statement.missing = (uint8_t)missing;
     if (digest && halt->core.memory.attempt == 0)
         memcpy(statement.program, digest, sizeof statement.program);
+    if (memcmp(statement.words.genesis, halt->built.words.genesis, HASH_SIZE) == 0)
+        memcpy(statement.state, halt->built.state, HASH_SIZE);
     return statement;
 }
 

@@ -275,6 +275,8 @@ static void report_build_result(struct halt *halt, bool ok)
     event.built.attempt = work->wish.node.rung.attempt;
     event.built.ok = ok && strncmp(work->line, mark, sizeof mark - 1) == 0 &&
                      hex_decode(digits, strlen(digits), event.built.genesis, HASH_SIZE);
+    if (event.built.ok)
+        voters_note_genesis(halt, event.built.attempt, event.built.genesis);
     halt->event(halt, event);
 }
 

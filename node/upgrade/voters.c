@@ -37,7 +37,17 @@ void voters_read_gossip(struct halt *halt)
 {
     struct halt_voters *voices = &halt->voters;
     if (halt->agent->gossip && voices->roll.count > 0)
-        gossip_roll(halt->agent->gossip, voices->voters, sizeof *voices->voters, &voices->roll);
+        gossip_roll(halt->agent->gossip, voices->voters, sizeof *voices->voters, &halt->built,
+                    &voices->roll);
+}
+
+void voters_note_genesis(struct halt *halt, uint32_t attempt, const uint8_t genesis[HASH_SIZE])
+{
+    halt->built = (struct statement){.words.attempt = attempt};
+    memcpy(halt->built.words.genesis, genesis, HASH_SIZE);
+    if (roll_hash_set(genesis))
+        attempt_read_state_digest(halt->home, attempt, genesis, halt->built.state);
+    voters_read_gossip(halt);
 }
 
 /* --- the journal --- */

@@ -100,15 +100,19 @@ bool gossip_recall(struct gossip *gossip, uint32_t standing, const uint8_t *byte
     return merge == MERGE_NEW || merge == MERGE_OLD;
 }
 
-void gossip_roll(const struct gossip *g, const void *who, size_t size, struct roll *roll)
+void gossip_roll(const struct gossip *g, const void *who, size_t size, const struct statement *own,
+                 struct roll *roll)
 {
     for (uint32_t i = 0; i < roll->count; i++) {
         uint32_t index = gossip_find(g, (const uint8_t *)who + i * size);
         if (index == VALIDATOR_NONE)
             continue;
         const struct slot *slot = &g->slots[index];
-        if (slot->record && !slot->is_void && final_about(g, slot->record))
-            roll_hear(roll, i, &slot->record->gist.statement.words);
+        if (slot->record && !slot->is_void && final_about(g, slot->record)) {
+            const struct roll_record words =
+                statement_count_words(&slot->record->gist.statement, own);
+            roll_hear(roll, i, &words);
+        }
         statement_claim(roll, i, final_known(g, slot));
     }
 }

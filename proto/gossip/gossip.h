@@ -76,6 +76,7 @@
 #include "coord/coord.h"
 #include "coord/roll.h"
 #include "proto/gossip/record.h"
+#include "proto/gossip/statement.h"
 
 #define GOSSIP_VERSION 1
 #define GOSSIP_FRAME_MAX 32768 /* longer frames are refused unread */
@@ -172,8 +173,10 @@ void gossip_keep(struct gossip *gossip, uint32_t attempt);
 MUST_CHECK bool gossip_recall(struct gossip *gossip, uint32_t standing, const uint8_t *bytes,
                               size_t size);
 
-/* All that is known, into the roll. Of voice i the address is at the beginning of the entry i of `who`, each of `size` bytes. */
-void gossip_roll(const struct gossip *gossip, const void *who, size_t size, struct roll *roll);
+/* All that is known, into the roll. Of voice i the address is at the beginning of the entry i of `who`, each of `size` bytes.
+ * `own` is as in statement_count_words(). */
+void gossip_roll(const struct gossip *gossip, const void *who, size_t size,
+                 const struct statement *own, struct roll *roll);
 
 /* --- connections --- */
 

@@ -90,6 +90,7 @@ enum record_digest_kind {
     RECORD_DIGEST_BINARY,
     RECORD_DIGEST_CONFIG,
     RECORD_DIGEST_GENESIS, /* of the next chain */
+    RECORD_DIGEST_STATE,   /* of a returned genesis: statement.h */
 };
 
 struct record_digest {

@@ -23,6 +23,9 @@ void statement_write(const struct statement *s, struct record *record)
 {
     uint8_t *at = record->verdict;
     record->verdict_size = 0;
+    if (record->digest_count > 0 &&
+        record->digests[record->digest_count - 1].kind == RECORD_DIGEST_STATE)
+        record->digest_count--; /* of the statement that this one replaces */
     if (s->words.word == ROLL_SILENT)
         return;
     assert(s->words.attempt < ROLL_ATTEMPTS_MAX && s->left <= ROLL_ATTEMPTS_MAX);
@@ -38,6 +41,12 @@ void statement_write(const struct statement *s, struct record *record)
     put_piece(&at, s->program, sizeof s->program);
     record->verdict_size = (uint32_t)(at - record->verdict);
     assert(record->verdict_size == SIZE);
+    if (!roll_hash_set(s->state))
+        return;
+    assert(record->digest_count < RECORD_DIGESTS_MAX);
+    struct record_digest *digest = &record->digests[record->digest_count++];
+    digest->kind = RECORD_DIGEST_STATE;
+    memcpy(digest->hash, s->state, HASH_SIZE);
 }
 
 /* Checks the ranges of a decoded statement, and that it is consistent: a validator in an attempt
@@ -65,10 +74,22 @@ bool statement_read(const struct record *record, struct statement *s)
     take_piece(&at, s->words.last_hash, HASH_SIZE);
     take_piece(&at, s->words.genesis, HASH_SIZE);
     take_piece(&at, s->program, sizeof s->program);
+    for (uint32_t i = 0; i < record->digest_count; i++)
+        if (record->digests[i].kind == RECORD_DIGEST_STATE)
+            memcpy(s->state, record->digests[i].hash, HASH_SIZE);
     if (is_valid_statement(s))
         return true;
     memset(s, 0, sizeof *s);
     return false;
+}
+
+struct roll_record statement_count_words(const struct statement *s, const struct statement *own)
+{
+    struct roll_record words = s->words;
+    if (words.attempt == own->words.attempt && roll_hash_set(words.genesis) &&
+        roll_hash_set(s->state) && memcmp(s->state, own->state, HASH_SIZE) == 0)
+        memcpy(words.genesis, own->words.genesis, HASH_SIZE);
+    return words;
 }
 
 uint32_t statement_left(const struct statement *s)

@@ -44,6 +44,9 @@ struct statement {
     uint8_t missing; /* enum statement_missing */
     /* The hash of the binary for this attempt; all zero if there is none yet. */
     uint8_t program[STATEMENT_PROGRAM_SIZE];
+    /* The hash of a returned genesis without the version that it names; or all zero. Each release of
+     * sekaid demands its own there, and stores none. Earlier agents neither send nor read this. */
+    uint8_t state[HASH_SIZE];
 };
 
 /* Builds an agent's statement from its upgrade state. The caller adds `missing` and `program`. */
@@ -55,6 +58,11 @@ void statement_write(const struct statement *statement, struct record *record);
 /* Decodes a record's statement. Returns false, with zeros, if the record has none that this
  * version understands. */
 bool statement_read(const struct record *record, struct statement *statement);
+
+/* Returns what the statement counts as for an agent that says `own`: a genesis of the same attempt
+ * and state is that agent's. */
+struct roll_record statement_count_words(const struct statement *statement,
+                                         const struct statement *own);
 
 /* Returns the standing that the statement has by itself, from the attempts that it has left, or
  * 0. */

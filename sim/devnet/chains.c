@@ -43,6 +43,17 @@ static bool hash_genesis(const json_t *genesis, uint8_t name[HASH_SIZE])
     return text != NULL;
 }
 
+/* Computes that without the version that a genesis of KIRA names, which sekaid checks and does not store. */
+static bool hash_state(const json_t *genesis, uint8_t name[HASH_SIZE])
+{
+    json_t *copy = json_deep_copy(genesis);
+    (void)json_object_del(json_object_get(json_object_get(copy, "app_state"), "upgrade"),
+                          "version");
+    bool good = hash_genesis(copy, name);
+    json_decref(copy);
+    return good;
+}
+
 /* Sets `name` to the name of the chain that starts from this genesis, and creates the chain's
  * folder if it is new. */
 bool devnet_chain_add(const struct devnet_dir *dir, const json_t *genesis, uint8_t name[HASH_SIZE],
@@ -60,6 +71,11 @@ bool devnet_chain_add(const struct devnet_dir *dir, const json_t *genesis, uint8
         memset(name, 0, HASH_SIZE);
         return true;
     }
+    memcpy(other.chain, name, HASH_SIZE);
+    if (devnet_exists(devnet_chain_file(&other, "genesis.json", path)))
+        return true;
+    if (!hash_state(genesis, name)) /* earlier releases have named a chain as above */
+        return false;
     memcpy(other.chain, name, HASH_SIZE);
     if (devnet_exists(devnet_chain_file(&other, "genesis.json", path)))
         return true;

@@ -34,7 +34,8 @@ static void load_roll_of_node(struct test_network *h, uint32_t node)
     for (uint32_t i = 0; i < h->w.count; i++)
         h->voices[i].power = 1;
     assert_true(roll_init(&h->roll, h->voices, h->w.count));
-    gossip_roll(h->w.nodes[node].gossip, h->who, sizeof *h->who, &h->roll);
+    gossip_roll(h->w.nodes[node].gossip, h->who, sizeof *h->who, &(struct statement){.left = 0},
+                &h->roll);
 }
 
 /* Returns the power for which `what` holds in this attempt, as far as this node has heard. */

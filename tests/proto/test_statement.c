@@ -127,12 +127,32 @@ static void test_what_a_ladder_says(void **state)
     assert_memory_equal(s.plan, ladder.memory.plan.id, sizeof s.plan);
 }
 
+static void test_a_genesis_of_the_same_state_counts_as_ours(void **state)
+{
+    struct statement own = sample_statement(), other = own, read;
+    struct record record = {.verdict_size = 0};
+    (void)state;
+    other.words.genesis[0] = 1;
+    assert_int_equal(statement_count_words(&other, &own).genesis[0], 1);
+    own.state[31] = other.state[31] = 7;
+    statement_write(&other, &record);
+    statement_write(&other, &record);
+    assert_int_equal(record.digest_count, 1);
+    assert_true(statement_read(&record, &read));
+    assert_int_equal(statement_count_words(&read, &own).genesis[0], 0xbb);
+    read.words.attempt--;
+    assert_int_equal(statement_count_words(&read, &own).genesis[0], 1);
+    other.state[31]++;
+    assert_int_equal(statement_count_words(&other, &own).genesis[0], 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_bytes),
         cmocka_unit_test(test_what_is_none),
         cmocka_unit_test(test_standing),
+        cmocka_unit_test(test_a_genesis_of_the_same_state_counts_as_ours),
         cmocka_unit_test(test_what_a_ladder_says),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

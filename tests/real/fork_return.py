@@ -67,7 +67,7 @@ class SentryNet(RealNet):
 
 
 class OperatedHost(ForkHost):
-    """A host whose versions are scripts around the same sekaid. Each records its starts."""
+    """A host whose versions are scripts around sekaid. The patch is a release of its own, and refuses the others' genesis. Each records its starts."""
 
     def make(self, versions: list[str]) -> None:
         """Creates the host, and starts its node by hand."""
@@ -99,7 +99,7 @@ if [ "$1 $2 $3" = "start --home {self.tree}" ]; then
     echo "$$ $(cut -d " " -f 22 /proc/$$/stat)" >"$3/lock"
     {fault if version == BROKEN else ""}
 fi
-exec -a "$0" "{self.fleet.net.program}" "$@"
+exec -a "$0" "{peer("sekaid-patch") if version == PATCH else self.fleet.net.program}" "$@"
 """)
         (folder / "sekaid").chmod(0o700)
 
@@ -269,6 +269,7 @@ def play_forks(fleet: OperatedFleet) -> None:
 def main() -> None:
     need_stagger()
     peer("sekaid")
+    peer("sekaid-patch")
     own_world()
     os.environ.pop("STAGGER_CONFIG", None)
     options = ["--proposal-time", f"{VOTE_S}s", "--chain-id", OLD_CHAIN, "--min-validators", str(len(VALIDATORS) * 2 // 3)]

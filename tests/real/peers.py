@@ -30,10 +30,11 @@ FLAGS = {"sekaid": [UNLOCKED], "simd-0.45": [f"{UNLOCKED} {SDK_VERSION}=0.45.16"
 GO = {**os.environ, "GOTOOLCHAIN": "local", "GOFLAGS": "-mod=readonly -buildvcs=false -trimpath", "CGO_ENABLED": "0"}
 
 
-# Programs of which another one differs in a line: {name: (of which, its module, file, the line, what follows it)}
+# Programs of which another one differs in a line: {name: (of which, its module, file, the line, what follows it or, if it begins alike, replaces it)}
 HANDLER = "v0.4.14"
 CHANGED = {"sekaid-next": ("sekaid", "github.com/KiraCore/sekai", "app/app.go", "\tapp.UpgradeKeeper = upgradekeeper.NewKeeper(",
-                           f'\tapp.UpgradeKeeper.SetUpgradeHandler("{HANDLER}", func(sdk.Context, upgradetypes.Plan) {{}})\n')}
+                           f'\tapp.UpgradeKeeper.SetUpgradeHandler("{HANDLER}", func(sdk.Context, upgradetypes.Plan) {{}})\n'),
+           "sekaid-patch": ("sekaid", "github.com/KiraCore/sekai", "types/constants.go", "SekaiVersion", 'SekaiVersion = "v0.4.13.1"\n')}
 # Programs of our own around the packages of a module: {name: (the module, the folder in it)}
 OWN = {"simd-faulty": ("simd-0.50", "faulty"), "simd-next": ("simd-0.50", "next")}
 
@@ -125,7 +126,7 @@ class Peer:
             place.chmod(0o700)
         before, rest = text.split(line)
         end = rest.index("\n") + 1
-        (copy / file).write_text(before + line + rest[:end] + more + rest[end:], encoding="utf-8")
+        (copy / file).write_text(before + ("" if more.startswith(line) else line + rest[:end]) + more + rest[end:], encoding="utf-8")
         shutil.copy(self.module / "go.sum", folder / "go.sum")
         (folder / "go.mod").write_text((self.module / "go.mod").read_text() + f"\nreplace {module} => {copy}\n")
         return [f"-modfile={folder / 'go.mod'}"]

@@ -45,8 +45,11 @@ def was_left_to_agent(history: NetworkHistory, host: HostRecord) -> bool:
 
 
 def can_be_counted(history: NetworkHistory, host: HostRecord, upgrade: Upgrade) -> bool:
-    """A host with a bad build cannot help a version that works on the others, and stays on the wrong one for all later upgrades."""
-    so_far = [one for one in history.upgrades if one.is_scheduled and one.planned_at <= upgrade.planned_at]
+    """A host with a bad build cannot help a version that works on the others, and stays on the wrong one for all later upgrades. After a
+    rolling one it can be back on the previous version, and counts if it signs with that."""
+    signs = any(block.signed for block in host.history.find_blocks(upgrade.halted_at - MOVING_S, upgrade.halted_at))
+    so_far = [one for one in history.upgrades
+              if one.is_scheduled and one.planned_at <= upgrade.planned_at and not (one.kind == "rolling" and signs)]
     has_own_fault = any(not (version := host.history.versions.get(one.software)) or version.behaviour != one.behaviour for one in so_far)
     return was_called_ready(host, upgrade) and was_left_to_agent(history, host) and not has_own_fault
 

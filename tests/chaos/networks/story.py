@@ -140,6 +140,14 @@ def draw_missed_vote_story(seed: int) -> Story:
                  [step | {"after": "the beginning", "host": 1} for step in (work, upgrade)])
 
 
+def draw_mixed_return_story(seed: int) -> Story:
+    """One host's build of a rolling upgrade fails, so it has the older release when a fork fails too. No return has two thirds without it."""
+    def plan(kind: str, wait: int, behaviour: str, bad_build: str) -> dict[str, Any]:
+        return {"do": "upgrade the network", "kind": kind, "seconds": 60, "bad_build": bad_build, "version": {"behaviour": behaviour},
+                "after": "the beginning", "wait": wait, "host": seed % 3}
+    return Story({"chain": "kira, 4 validators", "without_agent": "1"}, [plan("rolling", 0, "good", "exits early"), plan("fork", 60, "exits early", "")])
+
+
 def draw_network_story(seed: int) -> Story:
     chance, plot = random.Random(f"{seed} network"), find_plot(seed)
     steps: list[dict[str, Any]] = []
