@@ -67,6 +67,8 @@ void turn_work(struct step *s);
 bool turn_stays_down(const struct coord *c);
 /* Returns whether that unpause is still needed. */
 bool turn_owes_unpause(const struct coord *c, const struct view *view);
+/* Returns the chain's time after which the one that was sent counts as lost. */
+struct instant turn_find_unpause_deadline(const struct coord *c, const struct view *view);
 void turn_sync(struct step *s);
 void turn_ask_back(struct step *s);
 void settle_act(struct step *s); /* and of SETTLING */

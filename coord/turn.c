@@ -530,22 +530,34 @@ bool turn_owes_unpause(const struct coord *c, const struct view *view)
     return !is_entering && !is_out_otherwise && !(has_head && coord_in_set(c, view));
 }
 
+struct instant turn_find_unpause_deadline(const struct coord *c, const struct view *view)
+{
+    struct height head = view_head(view);
+    const struct view_pulse *pulse = view_pulse(view, head);
+    uint64_t blocks = height_before(c->memory.flight.timeout, head.n + JOIN_BLOCKS / 2).n;
+    if (!pulse || blocks == 0 || c->memory.flight.timeout.n == HEIGHT_NEVER.n)
+        return (struct instant){0};
+    return instant_after(pulse->time, (int64_t)blocks * view_block_ms(view, head));
+}
+
 /* Unpauses the validator through other nodes before an upgrade, and leaves its own down. They have
- * half of the margin. Then the chain comes first: the maintenance ends, so that the node can send it. */
+ * five blocks. Then the chain comes first: the maintenance ends, so that the node can send it. */
 static void unpause_in_maintenance(struct step *s)
 {
+    if (!must_return(s))
+        return;
     if (coord_was_unpaused(&s->c->memory) && s->c->memory.pause.n > 0) {
         s->c->memory.pause = HEIGHT_NONE; /* a later one is the chain's */
         s->dirty = true;
     }
-    if (!must_return(s) || !turn_owes_unpause(s->c, s->view))
+    if (!turn_owes_unpause(s->c, s->view))
         return;
-    int64_t left_ms = instant_since(s->c->plan.upgrade_time, rules_chain_now(s->c, s->event->now));
-    if (left_ms < rules_return_ms(s->c, s->view) / 2) {
-        forced_return(s);
-    } else if (!turn_in_flight(s)) {
+    if (!turn_in_flight(s)) {
         say_forced(s);
         step_send(s, TX_UNPAUSE, timeout_of_return(s), 0);
+    } else if (rules_chain_now(s->c, s->event->now).ms >
+               turn_find_unpause_deadline(s->c, s->view).ms) {
+        forced_return(s);
     }
 }
 

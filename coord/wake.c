@@ -99,11 +99,12 @@ static struct instant forced_return_at(const struct coord *c, const struct view 
     if (turn_stays_down(c) && !turn_owes_unpause(c, view))
         return INSTANT_NEVER;
     int64_t left_ms = instant_since(c->plan.upgrade_time, c->head_time);
-    bool is_sent = turn_stays_down(c) && c->memory.flight.kind != TX_OTHER;
-    int64_t margin_ms = rules_return_ms(c, view) / (is_sent ? 2 : 1);
-    struct instant last =
-        instant_after(c->head_seen, left_ms > margin_ms ? left_ms - margin_ms : 0);
-    return instant_after(last, 1);
+    int64_t wait_ms = left_ms - rules_return_ms(c, view);
+    if (turn_stays_down(c) && c->memory.flight.kind != TX_OTHER) {
+        int64_t lost_ms = instant_since(turn_find_unpause_deadline(c, view), c->head_time);
+        wait_ms = lost_ms > wait_ms ? lost_ms : wait_ms;
+    }
+    return instant_after(c->head_seen, (wait_ms > 0 ? wait_ms : 0) + 1);
 }
 
 /* Whether a waiting member may have to move a still chain on since its head came. */

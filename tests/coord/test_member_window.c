@@ -244,6 +244,16 @@ static void no_yes_vote_starts_no_node_in_maintenance(void **state)
     assert_true(world_in_set(w, US));
 }
 
+static void no_yes_vote_starts_no_node_for_a_plan_that_comes_late(void **state)
+{
+    (void)state;
+    struct member_world *w = stop_node_for_maintenance();
+    world_plan(w, 8 * WORLD_BLOCK_MS, false);
+    show_blocks_of_others(w, 6);
+    assert_true(world_in_set(w, US));
+    assert_true(coord_in_maintenance(&w->core.memory));
+}
+
 static void no_yes_vote_ends_a_second_pause_in_the_same_maintenance(void **state)
 {
     (void)state;
@@ -467,6 +477,7 @@ int main(void)
         cmocka_unit_test_teardown(no_yes_vote_starts_no_node_in_maintenance, end),
         cmocka_unit_test_teardown(no_yes_vote_ends_a_maintenance_if_no_other_node_helps, end),
         cmocka_unit_test_teardown(no_yes_vote_ends_a_second_pause_in_the_same_maintenance, end),
+        cmocka_unit_test_teardown(no_yes_vote_starts_no_node_for_a_plan_that_comes_late, end),
         cmocka_unit_test_teardown(no_yes_vote_and_the_node_hangs, end),
         cmocka_unit_test_teardown(a_forced_return_does_not_forget_the_node, end),
         cmocka_unit_test_teardown(a_refused_unpause_does_not_repeat_a_step, end),
