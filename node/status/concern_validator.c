@@ -270,16 +270,16 @@ static bool lacks_funds_for_return(const struct agent *agent, struct advice *adv
 
 /* Reports a validator that misses blocks because its maintenance began while the chain had halted.
  * No pause transaction was possible then, so it is still in the set when blocks come again. So is one
- * that had to be unpaused for an upgrade. */
+ * that had to be unpaused for an upgrade, or that could get no turn as its new version signed nothing. */
 static void check_maintenance_without_pause(const struct agent *agent, struct concerns *all)
 {
     const struct coord_memory *m = &agent->core.memory;
     const char *why =
         coord_was_unpaused(m)
-            ? "this validator misses blocks, since it had to be unpaused for an upgrade without its YES"
+            ? "this validator misses blocks, since it is in the set during its maintenance"
             : "the chain makes blocks again, and this validator misses them, since it was not paused while the chain had halted";
-    if (coord_in_maintenance(m) && m->pause.n == 0 && agent_is_ready(agent) &&
-        agent_in_set(agent) && agent_silent_ms(agent, HALTED_MS) == 0 &&
+    if (coord_in_maintenance(m) && (m->pause.n == 0 || coord_was_unpaused(m)) &&
+        agent_is_ready(agent) && agent_in_set(agent) && agent_silent_ms(agent, HALTED_MS) == 0 &&
         !view_live(agent_view(agent), agent->core.self) && !guard_signs_elsewhere(agent))
         concern_set_remedy(agent,
                            concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", 0,

@@ -53,8 +53,10 @@ def list_returns(history: History, height: int) -> Violations:
 
 
 def find_known_skip(history: History) -> float:
-    """Returns since when the agent can know that the upgrade is skipped. The driver `command` does not show the node's arguments."""
-    return find_event(history, Event.SKIP_OPTION_ADDED) if history.driver != "command" or history.has_other_rpcs else FOREVER
+    """Returns since when the agent can know that the upgrade is skipped. The driver `command` does not show the node's arguments. On a
+    full disk the node does not live to show them either, and the agent can note nothing."""
+    can_see = history.driver != "command" or (history.has_other_rpcs and not history.count_events(0, FOREVER, Event.DISK_FULL))
+    return find_event(history, Event.SKIP_OPTION_ADDED) if can_see else FOREVER
 
 
 def list_early_installs(history: History, height: int) -> Violations:

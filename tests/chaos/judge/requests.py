@@ -157,14 +157,16 @@ def list_hanging_waits(history: History) -> Violations:
 
 def describe_false_success(history: History, command: Command) -> str:
     """Returns what a `--wait` that has succeeded has left undone. A block shows a change of the set only two blocks later, and a halted
-    chain takes no pause."""
+    chain takes no pause. A validator whose new version signs nothing can get no turn, so its maintenance begins without one."""
     at = command.ended_at
     near = [*history.find_blocks(0, at)[-1:], *history.find_blocks(at, FOREVER)[:2]]
     if is_restart(command) and not any(command.at <= run.at <= at or (run.at <= command.at < run.serves_at) for run in history.runs):
         has_joined = (status := find_status(history, command.at)) and (is_in_turn(status) or status.answer.get("errand") == "reboot")
         return "" if has_joined else "the node was not restarted"
+    is_mute = (before := find_status(history, command.at)) and before.answer.get("state") == "SETTLING" and \
+        not any(block.signed for block in history.find_blocks(0, at)[-4:])
     if command.is_a("pause") and history.chain in ("kira", "dcl") and len(near) == 3 and all(block.in_set for block in near) and \
-            at - near[0].at < 2 * BLOCK_S:
+            at - near[0].at < 2 * BLOCK_S and not is_mute:
         return "the validator is in the set"
     if command.is_a("unpause") and history.chain != "sentry" and len(near) == 3 and not any(block.in_set for block in near):
         return "the validator is out of the set"
