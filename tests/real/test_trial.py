@@ -22,6 +22,7 @@ from tests.real.network import set_values
 from tests.real.open import STAKES, OpenFleet, OpenHost, OpenNet
 from tests.real.peers import peer
 from tests.support.net import STAGGER, poll
+from tests.support.record import read_record_part
 
 FAST, SLOW = "10ms", "900ms"  # between blocks
 MIGRATES_S = 20
@@ -237,6 +238,7 @@ class Trial(Judged):
         status, _ = self.host.command("reboot", "--to", "migrates", "--no-budget", "--wait")
         self.assertEqual(status, 0)
         self.signs()
+        poll(lambda: read_record_part(self.host.agent_dir, "trial")["stage"] == "none", "it has passed its trial", 600, 1)
         self.assertEqual(self.host.installed(), "migrates")
 
     def is_patched(self, down: range) -> None:
