@@ -181,7 +181,11 @@ static bool start_feed(struct agent *agent, const struct charter *charter, struc
         .resulted = on_resulted,
         .own_changed = on_own_changed,
     };
-    struct height own_tx = config.kept_results_due ? view_head(kept) : HEIGHT_NONE;
+    /* In a halt no results come, and a core that is shown no block carries out no request. */
+    const struct coord_memory *memory = agent_find_turn_memory(agent);
+    bool awaits_result =
+        memory && memory->flight.kind != TX_OTHER && memory->flight.kind != TX_JOIN;
+    struct height own_tx = config.kept_results_due && awaits_result ? view_head(kept) : HEIGHT_NONE;
     struct feed *feed = feed_create(&config);
     if (!feed)
         return fault_set(fault, "out of memory for the chain's blocks");
