@@ -257,7 +257,8 @@ void halt_restore_from_journal(struct halt *halt)
 /* Starts the state machine and gossip from the journal alone, if the upgrade is due, the old binary
  * exits at each start and no known chain answers: the others might have continued. If a chain
  * answers after all, the agent begins as usual. A large node takes long to exit, so the core might
- * already run without blocks. */
+ * already run without blocks. If the journal has the halt, it is enough that none can be read: a node
+ * on older data answers, and never reaches it. */
 static void start_without_chain(struct halt *halt)
 {
     struct agent *agent = halt->agent;
@@ -266,8 +267,9 @@ static void start_without_chain(struct halt *halt)
     bool due = m->state != LADDER_NONE && m->state <= LADDER_HALTED &&
                upgrade_now(agent).ms >= m->plan.time.ms;
     bool sees = agent->turn.started && !agent->follow.blind;
+    bool is_halt_out_of_sight = m->state == LADDER_HALTED && agent->follow.blind;
     if (halt->begun || !halt->voters.noted || !due || sees || !agent->runtime ||
-        runtime_health(agent->runtime) != RUNTIME_STARTING ||
+        (runtime_health(agent->runtime) != RUNTIME_STARTING && !is_halt_out_of_sight) ||
         zclock_mono() - agent->follow.unheard_ms < ALONE_MS)
         return;
     agent_say(agent, LEVEL_UNUSUAL,
