@@ -31,6 +31,7 @@ add_library(stagger_coord STATIC
     start.c
     turn.c
     turn_change.c
+    turn_maintenance.c
     upgrade.c
     upgrade_attempt.c
     upgrade_memory.c

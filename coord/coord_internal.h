@@ -8,6 +8,7 @@
 
 #define EXPECTED_MS_MAX (INT64_C(365) * 86400 * 1000) /* of work that somebody waits for */
 
+#define LEAVE_BLOCKS 3 /* from a pause to the set without it, and one more */
 #define JOIN_BLOCKS 10 /* a join or unpause that stands in no block by then is sent again */
 
 /* One step under way. */

@@ -117,6 +117,7 @@ add_library(stagger_node STATIC
     base/prompt.c
     base/readers.c
     base/reason.c
+    base/record_file.c
     base/rights.c
     base/rights_copy.c
     base/rights_owner.c
@@ -427,7 +428,6 @@ add_library(stagger_node STATIC
     state/queries.c
     state/reason.c
     state/record.c
-    state/record_file.c
     state/role.c
     state/self.c
     status/account.c

@@ -8,7 +8,7 @@
 #include "node/agent/role.h"
 #include "node/base/file.h"
 #include "node/base/json_value.h"
-#include "node/state/record_file.h"
+#include "node/base/record_file.h"
 
 void agent_forget(struct agent *agent)
 {

@@ -17,7 +17,7 @@
 #include "node/driver/remedy.h"
 #include "node/home/places.h"
 #include "node/notify/receiver.h"
-#include "node/state/record_file.h"
+#include "node/base/record_file.h"
 
 #define COMMAND "check"
 

@@ -8,7 +8,7 @@
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
 #include "node/base/rights.h"
-#include "node/state/record_file.h"
+#include "node/base/record_file.h"
 
 #define RESERVE                                                                                    \
     "reserve" /* a version that fills the disk must not keep the journal from recording its return */

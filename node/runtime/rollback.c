@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "node/base/durable.h"
-#include "node/state/record_file.h"
+#include "node/base/record_file.h"
 #include "node/base/marked.h"
 #include "node/base/wake.h"
 #include "node/runtime/early_backup.h"

@@ -9,7 +9,7 @@
 
 #include "node/base/json_value.h"
 #include "node/state/state.h"
-#include "node/state/record_file.h"
+#include "node/base/record_file.h"
 
 static_assert(REQUEST_VERSION_MAX == RUNTIME_TARGET_MAX, "a request holds any version's name");
 

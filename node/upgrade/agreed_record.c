@@ -5,7 +5,7 @@
 
 #include "node/base/file.h"
 #include "node/base/json_value.h"
-#include "node/state/record_file.h"
+#include "node/base/record_file.h"
 
 #define VERSION 1
 

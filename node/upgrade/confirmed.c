@@ -5,7 +5,7 @@
 
 #include "coord/digest.h"
 #include "node/base/json_value.h"
-#include "node/state/record_file.h"
+#include "node/base/record_file.h"
 #include "node/upgrade/internal.h"
 #include "proto/base/encoding.h"
 

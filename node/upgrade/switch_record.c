@@ -10,7 +10,7 @@
 #include "node/base/disk.h"
 #include "node/base/json_value.h"
 #include "node/base/rights.h"
-#include "node/state/record_file.h"
+#include "node/base/record_file.h"
 
 static const char *const stages[] = {[SWITCH_NONE] = "none",
                                      [SWITCH_STOPPING] = "stopping",

@@ -1,5 +1,10 @@
 """Says which kind of story a seed draws."""
-from .networks.story import FIRST_SEED, draw_missed_vote_story, draw_mixed_return_story, draw_network_story
+from .networks.story import (
+    FIRST_SEED,
+    draw_missed_vote_story,
+    draw_mixed_return_story,
+    draw_network_story,
+)
 from .pair_stories import draw_pair_story
 from .story import Story, draw_story
 

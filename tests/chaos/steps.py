@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from .ending import repair_by_hand, follow_advice
+from .ending import follow_advice, repair_by_hand
 from .history import FOREVER, Actor, Event, Version
 from .host.agent import CONFIG
 from .host.driver_process import TREE

@@ -7,7 +7,7 @@
 #include "tests/model/search.h"
 
 #define JOIN_LIFE 10   /* blocks that a join or an unpause is good for, at most */
-#define LEAVE_BLOCKS 3 /* as in coord/turn.c */
+#define LEAVE_BLOCKS 3 /* as in the core */
 
 /* The fields that the digest below must know of. */
 _Static_assert(sizeof(void *) != 8 || sizeof(struct coord_memory) == 104,

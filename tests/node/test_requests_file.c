@@ -10,7 +10,7 @@
 
 #include "node/base/file.h"
 #include "node/state/state.h"
-#include "node/state/record_file.h"
+#include "node/base/record_file.h"
 #include "node/base/json_value.h"
 
 #define FOLDER "/tmp/stagger-requests-XXXXXX"

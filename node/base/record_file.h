@@ -4,8 +4,8 @@
  *
  * Earlier releases have kept all parts but the first in files of their own. Such a file counts as
  * its part, and is removed when that part is next saved. */
-#ifndef STAGGER_NODE_STATE_RECORD_FILE_H
-#define STAGGER_NODE_STATE_RECORD_FILE_H
+#ifndef STAGGER_NODE_BASE_RECORD_FILE_H
+#define STAGGER_NODE_BASE_RECORD_FILE_H
 
 #include <jansson.h>
 

@@ -1,5 +1,5 @@
 /* Reads and writes the parts of owner.json (record_file.h). */
-#include "node/state/record_file.h"
+#include "node/base/record_file.h"
 
 #include "node/base/file.h"
 #include "node/base/json_value.h"

@@ -1,0 +1,29 @@
+/* Says when a validator in maintenance has to be unpaused for an upgrade, and for how long its node
+ * stays down then (PROTOCOL.md, "Before an upgrade"). turn.c acts on it, and wake.c waits for it. */
+#include "coord/coord_internal.h"
+
+bool turn_stays_down(const struct coord *c)
+{
+    return c->policy->heeds_node && coord_in_maintenance(&c->memory) &&
+           !(c->node.known && c->node.reachable) && !c->memory.flight.refused;
+}
+
+bool turn_owes_unpause(const struct coord *c, const struct view *view)
+{
+    bool is_out_otherwise =
+        c->own.known && (c->own.status == COORD_JAILED || c->own.status == COORD_INACTIVE);
+    bool has_head = view_pulse(view, c->head) != NULL;
+    bool is_entering = coord_was_unpaused(&c->memory) &&
+                       (!has_head || c->head.n <= c->memory.entered.n + LEAVE_BLOCKS);
+    return !is_entering && !is_out_otherwise && !(has_head && coord_in_set(c, view));
+}
+
+struct instant turn_find_unpause_deadline(const struct coord *c, const struct view *view)
+{
+    struct height head = view_head(view);
+    const struct view_pulse *pulse = view_pulse(view, head);
+    uint64_t blocks = height_before(c->memory.flight.timeout, head.n + JOIN_BLOCKS / 2).n;
+    if (!pulse || blocks == 0 || c->memory.flight.timeout.n == HEIGHT_NEVER.n)
+        return (struct instant){0};
+    return instant_after(pulse->time, (int64_t)blocks * view_block_ms(view, head));
+}
