@@ -135,7 +135,7 @@ struct coord_policy {
     bool in_group;
     bool group_withholds; /* no turn begins now, not even one that needs no permit */
     /* Neither a signature nor an upgrade ends a maintenance while the node is down, and a node that
-     * has just started is not mute. False only in older journals. */
+     * has just started is not mute. A turn does not end by an old signature. False only in older journals. */
     bool heeds_node;
 };
 

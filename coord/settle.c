@@ -22,6 +22,9 @@ static bool check_turn_settled(const struct step *s)
         view_signed(s->view, c->self, c->head))
         c->signing = c->head;
     uint64_t m = view_charter(s->view)->settle_blocks;
+    /* The blocks since then can come all at once, from other nodes, as this one has got stuck. */
+    if (c->policy->heeds_node && c->head.n >= c->signing.n + m && !view_live(s->view, c->self))
+        c->signing = HEIGHT_NONE;
     if (is_synced_on_idle_chain(s))
         return true;
     return c->signing.n > c->memory.entered.n && c->head.n + 1 >= c->signing.n + m;
