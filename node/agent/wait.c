@@ -38,6 +38,8 @@ static json_t *judge_out(const struct agent *agent, const struct agent_waiter *w
     const struct coord_memory *m = &agent->core.memory;
     enum coord_reason why = agent->core.told;
     bool by_hand = m->errand == ERRAND_MAINTENANCE;
+    if (by_hand && agent->owner.doing.cause == CAUSE_HEIGHT)
+        return NULL; /* the switch is still copying or changing the files that he would work on */
     if (agent_is_away(agent) && agent_is_follower(agent) && (by_hand || !waiter->commanded))
         return reached("out", status_compute(agent).sentence);
     if (agent_is_away(agent) && by_hand)

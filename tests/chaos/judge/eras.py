@@ -68,7 +68,9 @@ def list_early_installs(history: History, height: int) -> Violations:
         if run.by != Actor.STAGGER or run.version.name != UPGRADE_NAME or run.at < planned_at or not mark:
             continue
         by_hand = history.count_events(before.at, run.at, Event.BINARY_CHANGED_BY_HAND)
-        if mark.height < height - LAST_BLOCKS and not is_new(before) and not by_hand:
+        installed_at = min((at for at, who, text in history.lines if who == "script" and f"target '{UPGRADE_NAME}'" in text), default=FOREVER)
+        got_older_data = before.last_block >= height - LAST_BLOCKS and history.count_events(installed_at, run.at, Event.DATA_REPLACED_BY_HAND)
+        if mark.height < height - LAST_BLOCKS and not is_new(before) and not by_hand and not got_older_data:
             yield Violation(run.at, "installed an upgrade before the data had reached its height", f"on block {mark.height}")
         elif run.at > skipped_at and (not is_new(before) or history.count_events(max(before.at, skipped_at), run.at, Event.BINARY_CHANGED_BY_HAND)):
             yield Violation(run.at, "installed an upgrade that the node is told to skip", f"on block {mark.height}")

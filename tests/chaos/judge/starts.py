@@ -42,7 +42,7 @@ def check_state_rises(history: History) -> Violations:
 
 def check_held_down(history: History) -> Violations:
     """A maintenance lasts until a command that ends it is typed, or the boot that `--until-boot` waits for. A node that someone else
-    has started since is no longer stopped."""
+    has started since is no longer stopped. One that is the only way to unpause a validator without a YES vote has to run."""
     for stopped_at in (at for at, event in history.events if event == Event.NODE_STOPPED_FOR_MAINTENANCE):
         pause = [command for command in history.find_commands(0, stopped_at, "pause") if command.status == 0][-1]
         start = next((run for run in history.runs if run.at > stopped_at), None)
@@ -50,6 +50,8 @@ def check_held_down(history: History) -> Violations:
             continue
         ended = history.find_commands(pause.at, start.at, "unpause", "cancel", "forget", "tx unpause", "reboot --cancel") or any(
             "--end-maintenance" in command.line for command in history.find_commands(pause.at, start.at, "reboot"))
+        if not history.has_other_rpcs and any(pause.at <= at <= start.at and "unpausing at once" in text for at, _, text in history.lines):
+            continue
         booted_at = max((at for at, event in history.events if event == Event.HOST_BOOTED and at < pause.at), default=0)
         until_boot = any("--until-boot" in command.line for command in history.find_commands(booted_at, stopped_at, "pause"))
         if not ended and not (until_boot and history.count_events(pause.at, start.at, Event.HOST_BOOTED)):
