@@ -22,8 +22,9 @@ static bool check_turn_settled(const struct step *s)
         view_signed(s->view, c->self, c->head))
         c->signing = c->head;
     uint64_t m = view_charter(s->view)->settle_blocks;
-    /* The blocks since then can come all at once, from other nodes, as this one has got stuck. */
-    if (c->policy->heeds_node && c->head.n >= c->signing.n + m && !view_live(s->view, c->self))
+    /* The blocks since then can come all at once, from other nodes, as a version on trial has got stuck. */
+    if (c->policy->heeds_node && c->node.unproven && c->head.n >= c->signing.n + m &&
+        !view_live(s->view, c->self))
         c->signing = HEIGHT_NONE;
     if (is_synced_on_idle_chain(s))
         return true;

@@ -197,9 +197,10 @@ void agent_say_outdated(struct agent *agent, const struct request *request)
 static bool end_outdated_requests(struct agent *agent)
 {
     struct coord_event cancel = {.kind = EVENT_OPERATOR};
+    const struct request *late = requests_find_outdated(&agent->owner.requests);
     if (!runtime_aim_instead(agent->runtime, "", NULL))
         return false;
-    agent_say_outdated(agent, requests_find_outdated(&agent->owner.requests));
+    agent_say_outdated(agent, late);
     agent->guard.trial.record.wants_return = false;
     cancel.operator.command = COMMAND_CANCEL;
     if (requests_end_outdated(&agent->owner.requests) &&
