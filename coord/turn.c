@@ -484,8 +484,8 @@ static bool is_work_over(const struct step *s)
                                      turn_node_in_step(s->c, s->view)));
 }
 
-/* With the node down our head is old. What has been committed since is known to the view, if others feed it,
- * or guessed from the time that has passed; a timeout that lies behind would be no transaction at all. */
+/* Returns the height from which a transaction's timeout counts. While the node is down, it comes from
+ * other nodes and from the time that has passed, since the chain refuses a timeout in the past. */
 static struct height height_by_now(const struct step *s)
 {
     struct height known = view_head(s->view);
@@ -497,8 +497,8 @@ static struct height height_by_now(const struct step *s)
     return height_after(known, since_ms > 0 ? (uint64_t)(since_ms / block_ms) : 0);
 }
 
-/* May the transaction that asks back into the set be sent? One of before that died unseen does not stand in its
- * way; but a pause must be known to be dead, since behind an unpause it would stop the chain for good. */
+/* Returns whether the transaction that returns to the set can be sent. An earlier pause must be known
+ * to have expired, since after an unpause it would stop the chain for good. */
 static bool may_send_return(const struct step *s)
 {
     const struct coord_flight *flight = &s->c->memory.flight;

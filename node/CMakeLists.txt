@@ -430,6 +430,7 @@ add_library(stagger_node STATIC
     state/record.c
     state/role.c
     state/self.c
+    state/sight.c
     status/account.c
     status/advice.c
     status/alarm.c

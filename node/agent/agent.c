@@ -131,7 +131,7 @@ static void on_beat(void *owner)
         return;
     }
     agent_sync_beat(agent);
-    guard_poll_reported_version(agent, agent->rpc && status_node_answers(agent));
+    sight_poll_version(agent, agent->rpc && status_node_answers(agent));
     guard_poll(agent);
     if (agent->life.suspended) /* the guard judges nothing then, but the alarm needs the heights */
         guard_poll_progress(agent);

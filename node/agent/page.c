@@ -50,7 +50,7 @@ static json_t *make_node_json(const struct agent *agent)
     const struct feed_own *own = agent->feed ? agent_get_own_node(agent) : NULL;
     const struct runtime *runtime = agent->runtime;
     return json_pack("{s:o*, s:o*, s:o*, s:o*, s:o*}", "reports",
-                     make_text_or_null(guard_get_reported_version(agent)), "version",
+                     make_text_or_null(sight_get_version(agent)), "version",
                      runtime ? make_text_or_null(runtime_installed(runtime)) : NULL, "work",
                      runtime ? make_text_or_null(agent->node.text) : NULL, "answers",
                      own ? json_boolean(own->answers) : NULL, "behind",
@@ -336,8 +336,8 @@ static void save_day_history(struct agent *agent)
 
 const char *agent_page_get_version(const struct agent *agent)
 {
-    if (agent->page && *guard_get_reported_version(agent))
-        return guard_get_reported_version(agent);
+    if (agent->page && *sight_get_version(agent))
+        return sight_get_version(agent);
     return agent->runtime ? runtime_version(agent->runtime) : "";
 }
 

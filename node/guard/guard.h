@@ -192,11 +192,6 @@ void guard_forget_version_name(struct agent *agent);
 
 /* --- running.c --- */
 
-/* Asks a node that `answers` for its version: each run once if the operator's commands install it,
- * and now and then for the page, which also shows a change by hand. */
-void guard_poll_reported_version(struct agent *agent, bool answers);
-/* Returns what its present run has answered, or "". */
-const char *guard_get_reported_version(const struct agent *agent);
 /* Notes which executable runs, now and then between two changes, or `at_once` as one begins. */
 void guard_note_running_binary(struct agent *agent, bool at_once);
 /* Returns a sentence if the node still runs that executable, although `version` is a different one

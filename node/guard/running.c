@@ -10,12 +10,8 @@
 #include "node/guard/guard.h"
 #include "node/home/cosmovisor.h"
 #include "node/home/places.h"
-#include "node/base/json_value.h"
-#include "proto/base/text.h"
 
 #define LOOK_MS 30000
-#define ASK_MS 5000       /* between two questions for the node's version */
-#define REFUSED_MS 300000 /* the same after one that was not answered */
 #define PROC_PATH_MAX 32
 
 static const char *name_executable(int pid, char path[PROC_PATH_MAX])
@@ -59,49 +55,14 @@ static bool is_different_file(const struct agent *agent, const char *version)
            wanted.st_size != running.st_size;
 }
 
-static void on_version_reported(void *owner, const struct rpc_answer *answer)
-{
-    struct guard_naming *naming = owner;
-    const json_t *info =
-        answer->outcome == RPC_OK ? json_object_get(answer->result, "response") : NULL;
-    naming->ticket = 0;
-    naming->due_ms = zclock_mono() + (info ? ASK_MS : REFUSED_MS);
-    if (answer->outcome == RPC_FAILED)
-        return;
-    naming->is_reported = true;
-    text_fit(naming->reported, sizeof naming->reported, "%s", in_text(info, "version"));
-}
-
-void guard_poll_reported_version(struct agent *agent, bool answers)
-{
-    struct guard_naming *naming = &agent->guard.naming;
-    bool is_awaited =
-        !naming->is_reported && agent->runtime && runtime_traits(agent->runtime)->reinit;
-    bool is_due = agent->page && zclock_mono() >= naming->due_ms;
-    if (!answers || agent->node.step != STEP_NONE) {
-        naming->is_reported = false;
-        naming->due_ms = 0;
-        if (naming->ticket != 0) /* that was a question to an earlier run */
-            rpc_cancel(agent->rpc, naming->ticket);
-        naming->ticket = 0;
-    } else if ((is_awaited || is_due) && naming->ticket == 0) {
-        naming->ticket = rpc_call(agent->rpc, "abci_info", NULL, 0, on_version_reported, naming);
-    }
-}
-
-const char *guard_get_reported_version(const struct agent *agent)
-{
-    return agent->guard.naming.is_reported ? agent->guard.naming.reported : "";
-}
-
 static bool reports_previous_version(struct agent *agent, const char *version)
 {
-    const struct guard_naming *naming = &agent->guard.naming;
-    if (!runtime_traits(agent->runtime)->reinit || !*guard_get_reported_version(agent) ||
-        strcmp(naming->reported, naming->reported_before) != 0)
+    const char *reported = sight_get_version(agent);
+    if (!runtime_traits(agent->runtime)->reinit || !*reported ||
+        strcmp(reported, agent->guard.naming.reported_before) != 0)
         return false;
     const char *name = guard_ask_version_name(agent, version);
-    return name && version_name_differs(name, naming->reported);
+    return name && version_name_differs(name, reported);
 }
 
 void guard_note_running_binary(struct agent *agent, bool at_once)
@@ -111,7 +72,7 @@ void guard_note_running_binary(struct agent *agent, bool at_once)
     bool is_calm = agent->guard.progress.answers && trial->record.stage == TRIAL_NONE &&
                    !agent_is_upgrading(agent);
     if (at_once || is_calm)
-        memcpy(naming->reported_before, naming->reported, sizeof naming->reported);
+        memcpy(naming->reported_before, agent->sight.version, sizeof naming->reported_before);
     if (!at_once && (!is_calm || zclock_mono() - trial->looked_ms < LOOK_MS))
         return;
     uint64_t running = fingerprint_running(agent);

@@ -313,7 +313,9 @@ static bool was_replaced_by_hand(const struct agent *agent)
     const struct runtime *runtime = agent->runtime;
     const struct trial_record *record = &agent->guard.trial.record;
     const char *installed = runtime_installed(runtime), *target = runtime_target(runtime);
-    bool is_requested = *target && strncmp(installed, target, strlen(target)) == 0;
+    size_t length = strlen(target);
+    bool is_requested = strncmp(installed, target, length) == 0 &&
+                        (installed[length] == '\0' || installed[length] == '@'); /* an image's id */
     return record->stage == TRIAL_RETURNING && record->has_started && *installed && !is_requested &&
            !runtime_is_installed(runtime, record->version) &&
            !runtime_is_installed(runtime, runtime_previous(runtime));
@@ -356,7 +358,7 @@ void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok)
 {
     struct trial_record *record = &agent->guard.trial.record;
     bool returns = record->stage == TRIAL_RETURNING;
-    agent->guard.naming.is_reported = false;
+    agent->sight.is_version_current = false;
     if (step != STEP_START) /* that is asked for again and again while a node is silent */
         reset_evidence(agent);
     if (ok && step == STEP_REINIT && record->has_switched && *record->version &&

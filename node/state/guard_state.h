@@ -190,10 +190,7 @@ struct guard_naming {
     char version[RUNTIME_TARGET_MAX], name[RUNTIME_TARGET_MAX];
     struct ready *ready; /* while that binary is being asked */
     struct cosmovisor tree;
-    char reported[64], reported_before[64]; /* by its present run, and before the change; or "" */
-    bool is_reported;
-    int64_t due_ms; /* when the node is asked again */
-    uint64_t ticket;
+    char reported_before[64]; /* by the node, before the change; or "" */
 };
 
 struct guard_state {

@@ -39,6 +39,7 @@
 #include "proto/base/shown.h"
 #include "node/state/alarm_state.h"
 #include "node/state/guard_state.h"
+#include "node/state/sight.h"
 #include "node/base/shell.h"
 
 #define AGENT_LOG_LINES_MAX 256 /* log lines kept for `explain` */
@@ -306,6 +307,7 @@ struct agent {
 
     struct runtime *runtime;
     struct agent_node node;
+    struct node_sight sight;
     struct guard_state guard; /* guard/guard.h */
     struct agent_witnesses witnesses;
     struct agent_alarm alarm;

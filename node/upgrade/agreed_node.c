@@ -132,9 +132,8 @@ static void follow_log(struct agent *agent, bool answers, bool is_urgent)
     struct agreed *agreed = agent->upgrade->agreed;
     struct agreed_watch *watch = &agreed->watch;
     uint64_t height = find_next_halt(&agreed->record), head = node_height_estimate_head(agent);
-    bool is_far =
-        answers ? watch->stored + HASTE_BLOCKS < height
-                : !agent->upgrade->node.is_catching_up && head > 0 && head + NEAR_BLOCKS < height;
+    bool is_far = answers ? watch->stored + HASTE_BLOCKS < height
+                          : !agent->sight.is_catching_up && head > 0 && head + NEAR_BLOCKS < height;
     if (height == 0 || is_far) {
         watch->logged = 0;
         if (answers && watch->latest_ms > watch->marked_ms) {
@@ -175,7 +174,7 @@ void agreed_node_look(struct agent *agent)
         watch->keeper_ms = now_ms;
         keeper_look(agreed->keeper);
     }
-    node_height_request(agent);
+    sight_request(agent);
     uint64_t height = find_next_halt(record);
     if (height > 0 && record->stage != AGREED_HALTED && watch->stored + HASTE_BLOCKS >= height &&
         now_ms - watch->first_ms < HASTE_FOR_MS)
@@ -185,9 +184,9 @@ void agreed_node_look(struct agent *agent)
 /* Takes the node's latest heights. Returns whether they are current. */
 static bool follow_heights(struct agent *agent)
 {
-    const struct node_height *node = &agent->upgrade->node;
+    const struct node_sight *node = &agent->sight;
     struct agreed_watch *watch = &agent->upgrade->agreed->watch;
-    if (zclock_mono() - node->answered_ms >= GONE_MS)
+    if (node->answered_ms == 0 || zclock_mono() - node->answered_ms >= GONE_MS)
         return false;
     if (node->stored != watch->stored || node->applied != watch->applied)
         watch->first_ms = node->answered_ms;
@@ -233,7 +232,7 @@ static bool has_height_come(const struct agent *agent)
 {
     const struct agreed_record *record = &agent->upgrade->agreed->record;
     int64_t silent_ms = zclock_mono() - agent->upgrade->agreed->watch.latest_ms;
-    uint64_t stored = agent->upgrade->node.stored, journaled = agent->found.head.n;
+    uint64_t stored = agent->sight.stored, journaled = agent->found.head.n;
     uint64_t by_clock =
         (stored > journaled ? stored : journaled) + (uint64_t)(silent_ms / agent_pace_ms(agent));
     return by_clock >= record->plan.height ||
@@ -243,7 +242,7 @@ static bool has_height_come(const struct agent *agent)
 /* Returns whether the plan's height could not have come since the node's last block, even at twice the pace. */
 static bool is_height_out_of_reach(const struct agent *agent)
 {
-    const struct node_height *node = &agent->upgrade->node;
+    const struct node_sight *node = &agent->sight;
     return node->stored > 0 &&
            node->stored + node_height_bound_missed_blocks(agent, upgrade_now(agent)) <
                agent->upgrade->agreed->record.plan.height;
@@ -258,7 +257,7 @@ bool agreed_has_exited_silently(const struct agent *agent)
     if (runtime_falls(agent->runtime) == 0 && !runtime_has_exited(agent->runtime) &&
         !record->has_exited)
         return false;
-    bool is_unknown = (!agent_is_ready(agent) || agent->upgrade->node.is_catching_up) &&
+    bool is_unknown = (!agent_is_ready(agent) || agent->sight.is_catching_up) &&
                       !agent->node.facts.has_logged_failure && !is_height_out_of_reach(agent);
     return (is_unknown || has_height_come(agent)) && agreed_is_halt_unlogged(agent);
 }
@@ -284,7 +283,7 @@ void agreed_node_forget(struct agent *agent)
 {
     struct agreed_watch *watch = &agent->upgrade->agreed->watch;
     cancel_query(agent);
-    node_height_forget(agent);
+    sight_forget(agent);
     node_log_close(&watch->log);
     mark_end_of_log(watch);
     watch->since = watch->mark;

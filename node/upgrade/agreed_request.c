@@ -38,8 +38,8 @@ static json_t *refuse_if_passed(const struct agent *agent, const struct height_p
 {
     const struct agreed_record *record = &agent->upgrade->agreed->record;
     uint64_t head = agent->feed ? feed_head(agent->feed).n : 0;
-    if (agent->upgrade->node.stored > head)
-        head = agent->upgrade->node.stored;
+    if (agent->sight.stored > head)
+        head = agent->sight.stored;
     if (head == 0)
         head = place_signed_height(place_home(agent->settings));
     bool stands_there = (record->stage == AGREED_HALTED && record->plan.height == plan->height) ||

@@ -19,17 +19,11 @@
 
 /* --- the node --- */
 
-/* Returns whether the node has reported its heights in the last few seconds. */
-static bool has_recent_answer(const struct agent *agent)
-{
-    return zclock_mono() - agent->upgrade->node.answered_ms < NODE_FRESH_MS;
-}
-
 /* Discards the node's last reported heights and runs at_height_poll() when upgrade-info.json
  * changes. It does not wait for the timer, because the whole chain has halted and waits. */
 static void on_upgrade_info_changed(void *owner)
 {
-    node_height_forget(owner);
+    sight_forget(owner);
     at_height_poll(owner);
 }
 
@@ -63,9 +57,9 @@ static bool is_only_validator(const struct agent *agent)
 static enum height_node classify_node(struct agent *agent, bool ours)
 {
     if (ours && agent->upgrade->at_height.is_supervised)
-        return supervised_classify_node(agent, has_recent_answer(agent));
+        return supervised_classify_node(agent, sight_is_fresh(agent));
     enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_UNKNOWN;
-    bool up = health == RUNTIME_UP && has_recent_answer(agent);
+    bool up = health == RUNTIME_UP && sight_is_fresh(agent);
     if (ours &&
         (health == RUNTIME_STARTING || (health == RUNTIME_DOWN && agent_turn_cannot_start(agent))))
         return HEIGHT_NODE_ENDS;
@@ -82,7 +76,7 @@ static void track_withdrawn_plan(const struct agent *agent, const struct height_
     const struct height_plan *named = &at_height->named;
     uint64_t told = (uint64_t)facts->plan_at.height, head = node_height_estimate_head(agent);
     if (told == 0) /* not every node says of which height its answer is */
-        told = head > 0 ? head : agent->upgrade->node.stored;
+        told = head > 0 ? head : agent->sight.stored;
     if (next->height > 0)
         at_height->named = *next;
     else if (facts->plan_at.known && told > 0 && told < named->height)
@@ -226,7 +220,7 @@ static void gather_facts(struct agent *agent, bool ours)
     bool is_in_tree = agent->upgrade->program.kind == VERSIONS_IN_TREE;
     bool says_so = agent->guard.cause.line.kind == FAILURE_NEEDS_UPGRADE ||
                    strstr(agent->node.trouble, "\" NEEDED at height");
-    if (has_recent_answer(agent) || at_height->heard_ms == 0)
+    if (sight_is_fresh(agent) || at_height->heard_ms == 0)
         at_height->heard_ms = zclock_mono();
     if (ours && own->ours && is_in_tree)
         upgrade_info_advance_batch(tree, own->latest.n);
@@ -242,8 +236,8 @@ static void gather_facts(struct agent *agent, bool ours)
                                    .head = node_height_estimate_head(agent),
                                    .alone = is_only_validator(agent),
                                    .silent_ms = zclock_mono() - at_height->heard_ms,
-                                   .stored = agent->upgrade->node.stored,
-                                   .applied = agent->upgrade->node.applied};
+                                   .stored = agent->sight.stored,
+                                   .applied = agent->sight.applied};
     bool current = facts->planned.height > 0 && versions_is_current(agent, &facts->planned);
     at_height->early =
         is_in_tree && current && facts->head > 0 && facts->head + 1 < facts->planned.height;
@@ -270,7 +264,7 @@ static void gather_facts(struct agent *agent, bool ours)
         choose_plan(agent, &due);
     facts->there = at_height->plan.height > 0 && versions_can_install(agent, at_height->plan.name);
     if (needs_node_heights(agent))
-        node_height_request(agent);
+        sight_request(agent);
 }
 
 /* Advances the download and test of the binary, and checks the host and the space for the
@@ -469,7 +463,7 @@ void at_height_poll(void *owner)
 void at_height_note_step(struct agent *agent, enum coord_step_kind step)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    node_height_forget(agent); /* that was the old program */
+    sight_forget(agent); /* that was the old program */
     if (at_height->is_supervised)
         supervised_end_step(agent, step);
     if (step == STEP_REINIT && *at_height->machine.plan.name)
@@ -484,7 +478,7 @@ void at_height_end_change(struct agent *agent, bool ok, const char *text)
     const char *name = at_height->machine.plan.name;
     char pause[INPUT_DURATION_MAX];
     height_end_change(&at_height->machine, now, ok);
-    node_height_forget(agent);
+    sight_forget(agent);
     if (!ok) {
         (void)fault_set(&at_height->failure, "%s", text);
         input_duration_text(instant_since(at_height->machine.again, now), pause);

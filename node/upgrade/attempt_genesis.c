@@ -68,16 +68,16 @@ static bool check_export_height(const struct attempt_work *work, struct state *e
 
 /* --- the genesis --- */
 
-/* Runs the binary's `init`, and sets `path` to the default genesis that it writes (the "example").
+/* Runs the binary's `init`, and returns the default genesis that it writes (the "example"), or NULL.
  * If it ran as root, it leaves a folder that the node's user cannot read or remove, so that is
  * reclaimed. */
-static bool generate_default_genesis(const struct attempt_work *work, char *const *program,
-                                     char path[PROGRAM_PATH_MAX])
+static struct state *open_default_genesis(const struct attempt_work *work, char *const *program)
 {
+    char path[PROGRAM_PATH_MAX];
     bool good = program_generate_default_genesis(program, work->attempt->chain_id, work->scratch,
                                                  path, work->fault);
     home_reclaim_folders(work->scratch, rights_find_present());
-    return good;
+    return good ? state_open(path, work->fault) : NULL;
 }
 
 static const struct state_part *find_version(struct state *genesis)
@@ -179,13 +179,10 @@ static bool convert_export(const struct attempt_work *work, struct state *export
 {
     const struct attempt *attempt = work->attempt;
     char *const *program = attempt->rung.new_program ? attempt->next : attempt->program;
-    char example_path[PROGRAM_PATH_MAX];
-    struct state *example = NULL;
-    bool good = generate_default_genesis(work, program, example_path) &&
-                (example = state_open(example_path, work->fault)) &&
-                (attempt->rung.form == FORM_UPDATED
-                     ? write_updated_genesis
-                     : write_rollback_genesis)(work, export, example, path, genesis);
+    struct state *example = open_default_genesis(work, program);
+    bool good = example && (attempt->rung.form == FORM_UPDATED
+                                ? write_updated_genesis
+                                : write_rollback_genesis)(work, export, example, path, genesis);
     state_close(&example);
     return good;
 }
@@ -263,11 +260,8 @@ static bool fetch_genesis_from_node(const struct attempt_work *work, struct sess
 static bool adopt_returned_genesis(const struct attempt_work *work, const char *path,
                                    uint8_t genesis[HASH_SIZE])
 {
-    char example_path[PROGRAM_PATH_MAX];
     size_t size;
-    struct state *example = generate_default_genesis(work, work->attempt->program, example_path)
-                                ? state_open(example_path, work->fault)
-                                : NULL;
+    struct state *example = open_default_genesis(work, work->attempt->program);
     const struct state_part *part = example ? find_version(example) : NULL;
     char *version = part ? state_text(example, part, SMALL, &size, work->fault) : NULL;
     bool good = !version || write_with_version(path, version, path, genesis, work->fault);

@@ -48,7 +48,7 @@ static void report_first_height(struct halt *halt, uint32_t endpoint, uint64_t f
         return;
     event.shown.first = height_at(first);
     event.shown.is_new_id = is_new_id;
-    event.shown.stored = height_at(halt->agent->upgrade->node.stored);
+    event.shown.stored = height_at(halt->agent->sight.stored);
     if (event.shown.stored.n == 0) /* the node has not answered since the agent's start */
         event.shown.stored = halt->agent->found.head;
     event.shown.missed = node_height_bound_missed_blocks(halt->agent, before.plan.time);

@@ -233,7 +233,7 @@ bool halt_steps_prepare(struct halt *halt, struct node_step *step, struct fault 
     else
         snprintf(step->version, sizeof step->version, "%s", halt->kept.name);
     if (step->kind == STEP_STOP)
-        node_height_forget(agent);
+        sight_forget(agent);
     if (step->kind != STEP_START)
         return true;
     node_height_schedule_poll(agent);

@@ -116,28 +116,16 @@ const struct request *next_binary_find_request(const struct agent *agent);
 
 /* --- node_height.c --- */
 
-#define NODE_FRESH_MS 5000 /* how long an answer of the node counts as current */
-
 struct node_height {
     struct wake *look;
     int64_t looked_ms; /* zclock_mono() of the latest look or answer */
-    uint64_t ticket;
-    uint64_t applied, stored; /* heights of its application and its block store */
-    int64_t stored_ms;        /* header time of the latest stored block */
-    char version[64];         /* of its binary; "" if not reported */
-    int64_t answered_ms;      /* when it answered last */
-    uint32_t falls;           /* exits since then, while a plan was due */
-    bool is_silent;           /* the latest request has failed */
-    bool is_catching_up;      /* by its latest answer */
+    uint32_t falls;    /* exits since the latest answer, while a plan was due */
 };
 
 /* Creates the timer that polls the node's heights. */
 MUST_CHECK bool node_height_open(struct agent *agent, struct fault *fault);
 /* Cancels any open request for the node's heights, and frees the timer. */
 void node_height_close(struct agent *agent);
-/* Asks the node which blocks it has stored and executed. The answer goes to at_height_poll() or to
- * the halt's state machine. */
-void node_height_request(struct agent *agent);
 /* Returns the best known height of the chain, or 0. Before it exited, the node might have reported a
  * later block than the feed has read. */
 uint64_t node_height_estimate_head(const struct agent *agent);
@@ -148,8 +136,6 @@ struct height node_height_find_reached(const struct agent *agent);
 uint64_t node_height_bound_missed_blocks(const struct agent *agent, struct instant due);
 /* Sets the timer for the next poll of the node. */
 void node_height_schedule_poll(struct agent *agent);
-/* Discards the node's last answer about its heights, and any open request. */
-void node_height_forget(struct agent *agent);
 /* Counts an exit of the node after the plan's time, and tells the state machine if an attempt was
  * running. */
 void node_height_record_exit(struct agent *agent);

@@ -1,5 +1,5 @@
-/* Polls the node for the blocks that it has stored and executed, to detect a halt and to follow
- * an attempt's progress. */
+/* Detects a halt and follows an attempt's progress, from the blocks that the node has stored and
+ * executed (state/sight.h). */
 #include <string.h>
 
 #include "node/rpc/reply.h"
@@ -47,7 +47,7 @@ void node_height_schedule_poll(struct agent *agent)
      * would keep postponing the next one. */
     const struct node_height *node = &agent->upgrade->node;
     int64_t left_ms = node->looked_ms + choose_poll_interval(&agent->upgrade->halt) - zclock_mono();
-    if (node->ticket == 0)
+    if (agent->sight.ticket == 0)
         wake_set(node->look, left_ms > 0 ? left_ms : 0);
 }
 
@@ -74,9 +74,9 @@ static void report_node_heights(struct halt *halt, const struct reply_status *st
         feed_look(agent->feed);
         return;
     }
-    const struct view_pulse *pulse = view_pulse(view, height_at(agent->upgrade->node.applied));
+    const struct view_pulse *pulse = view_pulse(view, height_at(agent->sight.applied));
     event.node.stored = height_at(stored);
-    event.node.applied = height_at(agent->upgrade->node.applied);
+    event.node.applied = height_at(agent->sight.applied);
     event.node.time = pulse ? pulse->time : (struct instant){0};
     memcpy(event.node.hash, status->latest_hash, HASH_SIZE);
     voters_follow_set(halt);
@@ -154,7 +154,7 @@ static bool infer_halt_from_precommit(const struct halt *halt, struct ladder_eve
 
 bool node_height_shows_halt(const struct agent *agent, struct instant time)
 {
-    const struct node_height *node = &agent->upgrade->node;
+    const struct node_sight *node = &agent->sight;
     const struct ladder_plan plan = {.time = time};
     return node->answered_ms > 0 &&
            ladder_stands(&plan, height_at(node->stored), height_at(node->applied),
@@ -199,68 +199,22 @@ static void report_attempt_progress(struct halt *halt, const struct reply_status
 
 /* --- requests to the node --- */
 
-/* Records the height of the node's block store from its /status, and schedules the next poll. It
- * passes the height to the state machine of an upgrade with a halt, or else wakes at_height_poll()
- * if the node had been silent. */
-static void on_status_answered(void *owner, const struct rpc_answer *answer)
+/* Passes the node's height to the state machine of an upgrade with a halt. An upgrade at a height is
+ * woken when the node begins or ceases to answer. */
+static void on_node_seen(struct agent *agent, enum sight_news news,
+                         const struct reply_status *status)
 {
-    struct agent *agent = owner;
-    struct node_height *node = &agent->upgrade->node;
-    struct reply_status status;
-    struct fault ignored;
-    node->ticket = 0;
-    if (answer->outcome == RPC_OK && reply_status(answer->result, &status, &ignored) &&
-        status.latest_height >= 0) {
-        bool first = zclock_mono() - node->answered_ms >= NODE_FRESH_MS;
-        node->stored = (uint64_t)status.latest_height;
-        node->stored_ms = status.latest_time_ms;
-        node->is_catching_up = status.catching_up;
-        node->answered_ms = zclock_mono();
-        if (halt_is_launched(&agent->upgrade->halt))
-            report_attempt_progress(&agent->upgrade->halt, &status);
-        else if (is_before_node_stop(agent->upgrade->halt.core.memory.state))
-            report_node_heights(&agent->upgrade->halt, &status);
-        else if (first)
-            wake_set(agent->upgrade->at_height.soon, 0);
-    }
+    struct upgrade *upgrade = agent->upgrade;
+    if (news == SIGHT_APPLIED)
+        upgrade->node.falls = 0;
+    else if (status && halt_is_launched(&upgrade->halt))
+        report_attempt_progress(&upgrade->halt, status);
+    else if (status && is_before_node_stop(upgrade->halt.core.memory.state))
+        report_node_heights(&upgrade->halt, status);
+    else if (news == SIGHT_STORED_ANEW ||
+             (news == SIGHT_FELL_SILENT && upgrade->at_height.is_supervised))
+        wake_set(upgrade->at_height.soon, 0);
     schedule_next_poll(agent);
-}
-
-static void request_node_status(struct agent *agent)
-{
-    agent->upgrade->node.ticket =
-        rpc_call(agent->rpc, "status", NULL, 0, on_status_answered, agent);
-}
-
-/* Records the application's height and version from /abci_info, resets the count of exits, and asks
- * /status for the block store's height. In this order the application lags by no more than the
- * difference, whatever the store has gained since. */
-static void on_abci_info_answered(void *owner, const struct rpc_answer *answer)
-{
-    struct agent *agent = owner;
-    struct node_height *node = &agent->upgrade->node;
-    struct reply_abci_info info;
-    struct fault ignored;
-    bool was_silent = node->is_silent;
-    node->ticket = 0;
-    node->is_silent = answer->outcome == RPC_FAILED;
-    if (node->is_silent && !was_silent && agent->upgrade->at_height.is_supervised)
-        wake_set(agent->upgrade->at_height.soon, 0);
-    if (answer->outcome == RPC_OK && reply_abci_info(answer->result, &info, &ignored) &&
-        info.last_height > 0) {
-        node->applied = (uint64_t)info.last_height;
-        snprintf(node->version, sizeof node->version, "%s", info.version);
-        node->falls = 0;
-        request_node_status(agent);
-    }
-    schedule_next_poll(agent);
-}
-
-void node_height_request(struct agent *agent)
-{
-    if (agent->upgrade->node.ticket == 0)
-        agent->upgrade->node.ticket =
-            rpc_call(agent->rpc, "abci_info", NULL, 0, on_abci_info_answered, agent);
 }
 
 /* Polls the node: for an attempt's progress, or for the halt once the plan is due. */
@@ -271,22 +225,12 @@ static void on_poll_due(void *owner)
                is_before_node_stop(agent->upgrade->halt.core.memory.state) &&
                choose_poll_interval(&agent->upgrade->halt) <= CALM_MS;
     if (halt_is_launched(&agent->upgrade->halt))
-        request_node_status(agent);
+        sight_request_stored(agent);
     else if (due && agent->runtime && runtime_health(agent->runtime) == RUNTIME_STARTING)
         report_halt_of_exiting_node(&agent->upgrade->halt);
     else if (due)
-        node_height_request(agent);
+        sight_request(agent);
     schedule_next_poll(agent);
-}
-
-void node_height_forget(struct agent *agent)
-{
-    struct node_height *node = &agent->upgrade->node;
-    if (node->ticket > 0)
-        rpc_cancel(agent->rpc, node->ticket);
-    node->ticket = 0;
-    node->answered_ms = -NODE_FRESH_MS;
-    node->is_silent = false;
 }
 
 void node_height_record_exit(struct agent *agent)
@@ -315,8 +259,7 @@ static uint64_t estimate_unseen_blocks(const struct agent *agent, struct height 
 uint64_t node_height_estimate_head(const struct agent *agent)
 {
     struct height read = agent->feed ? feed_head(agent->feed) : HEIGHT_NONE;
-    uint64_t head = read.n + estimate_unseen_blocks(agent, read),
-             stored = agent->upgrade->node.stored;
+    uint64_t head = read.n + estimate_unseen_blocks(agent, read), stored = agent->sight.stored;
     return head > 0 && head < stored ? stored : head;
 }
 
@@ -332,7 +275,7 @@ struct height node_height_find_reached(const struct agent *agent)
 
 uint64_t node_height_bound_missed_blocks(const struct agent *agent, struct instant due)
 {
-    int64_t missed_ms = due.ms - agent->upgrade->node.stored_ms;
+    int64_t missed_ms = due.ms - agent->sight.stored_ms;
     return HALT_BLOCKS + (uint64_t)(missed_ms > 0 ? 2 * missed_ms / agent_pace_ms(agent) : 0);
 }
 
@@ -341,13 +284,14 @@ uint64_t node_height_bound_missed_blocks(const struct agent *agent, struct insta
 bool node_height_open(struct agent *agent, struct fault *fault)
 {
     struct node_height *node = &agent->upgrade->node;
-    node->answered_ms = -NODE_FRESH_MS;
+    agent->sight.listener = on_node_seen;
     return wake_open(&node->look, agent->loop, on_poll_due, agent, fault);
 }
 
 void node_height_close(struct agent *agent)
 {
     struct node_height *node = &agent->upgrade->node;
-    node_height_forget(agent);
+    sight_forget(agent);
+    agent->sight.listener = NULL;
     wake_destroy(&node->look);
 }

@@ -60,9 +60,9 @@ static bool has_missed_halt(struct agent *agent)
         return false;
     const struct journal_upgrade *kept = &agent->upgrade->halt.kept;
     rolling->go |= kept->go && strcmp(kept->name, plan->name) == 0; /* said before the halt */
-    node_height_request(agent);
+    sight_request(agent);
     if (node_height_shows_halt(agent, chain_upgrade_time(plan)) &&
-        agent->upgrade->node.stored + 1 < view_head(agent_view(agent)).n)
+        agent->sight.stored + 1 < view_head(agent_view(agent)).n)
         return true;
     rolling->fallen = runtime_health(agent->runtime) == RUNTIME_STARTING &&
                       node_height_keeps_exiting(agent) && !era_has_running_version(agent);

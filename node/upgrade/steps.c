@@ -58,7 +58,7 @@ void upgrade_end_change(struct agent *agent, const struct owner_change *change, 
 void upgrade_note_restart(struct agent *agent)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    node_height_forget(agent);
+    sight_forget(agent);
     at_height->supervised = (struct supervised_node){.falls = runtime_falls(agent->runtime),
                                                      .started_ms = zclock_mono()};
     if (at_height->trial.plan.height > 0)

@@ -27,7 +27,7 @@ static bool has_unseen_node_exited(const struct agent *agent)
     const struct supervised_node *node = &agent->upgrade->at_height.supervised;
     bool might_be_starting = !node->has_answered && (runtime_health(agent->runtime) == RUNTIME_UP ||
                                                      zclock_mono() - node->started_ms < OPENING_MS);
-    return agent->upgrade->node.is_silent && !might_be_starting && !are_databases_in_use(agent);
+    return agent->sight.is_silent && !might_be_starting && !are_databases_in_use(agent);
 }
 
 /* Returns whether the driver has seen the node exit by itself, and it has not run for long since. */
@@ -50,8 +50,8 @@ enum height_node supervised_classify_node(struct agent *agent, bool answers)
     node->falls = runtime_falls(agent->runtime);
     if (has_new_exit) {
         node->exited_ms = zclock_mono();
-        node_height_forget(agent);
-    } else if (answers && !agent->upgrade->node.is_silent && (is_unseen || !is_down)) {
+        sight_forget(agent);
+    } else if (answers && !agent->sight.is_silent && (is_unseen || !is_down)) {
         node->has_answered = true;
         node->exited_ms = 0;
         return HEIGHT_NODE_ANSWERS;
@@ -162,8 +162,7 @@ void supervised_add_facts(struct agent *agent)
     if (record->owes_start || has_given_up)
         facts->start_plan =
             at_height->trial.plan.height > 0 ? &at_height->trial.plan : &height_restart_only;
-    facts->was_polled = agent->upgrade->node.is_silent ||
-                        zclock_mono() - agent->upgrade->node.answered_ms < NODE_FRESH_MS;
+    facts->was_polled = agent->sight.is_silent || sight_is_fresh(agent);
     facts->might_be_past = might_be_past(agent);
     /* Without a tree nothing shows that an old plan was installed, so a halt-height long after it
      * must not make it due. */

@@ -38,7 +38,7 @@ static const char *get_running_version(const struct agent *agent)
  * digest, it uses what the node reports. */
 static const char *get_display_version(const struct agent *agent)
 {
-    const char *now = get_running_version(agent), *told = agent->upgrade->node.version;
+    const char *now = get_running_version(agent), *told = agent->sight.version;
     bool says = *now && strcmp(now, "genesis") != 0 && strncmp(now, "sha256:", 7) != 0;
     return says || !*told ? now : told;
 }
@@ -190,7 +190,7 @@ static void follow_previous_version(struct agent *agent)
 {
     struct pending_verdict *open = &agent->upgrade->open;
     const struct query_plan *plan = &chain_facts(agent->chain)->next;
-    const struct node_height *node = &agent->upgrade->node;
+    const struct node_sight *node = &agent->sight;
     const char *version = get_display_version(agent);
     bool is_ahead = plan->height > 0 ? node_height_estimate_head(agent) + 1 < (uint64_t)plan->height
                                      : upgrade_now(agent).ms < chain_upgrade_time(plan).ms;
@@ -198,7 +198,7 @@ static void follow_previous_version(struct agent *agent)
     if (!is_ahead || is_requested || agent->node.step != STEP_NONE)
         return;
     if (node->answered_ms <= agent->queries.node_started_ms) {
-        node_height_request(agent);
+        sight_request(agent);
     } else if (*version && strcmp(version, open->from) != 0 &&
                strcasecmp(version, plan->name) != 0) {
         snprintf(open->from, sizeof open->from, "%s", version);

@@ -157,7 +157,7 @@ static void poll_after(int64_t ms)
 /* Lets the node report this block, a second later. */
 static void answer_with(uint64_t block)
 {
-    struct node_height *node = &agent->upgrade->node;
+    struct node_sight *node = &agent->sight;
     node->answered_ms = world.now_ms += 1000;
     world.head = node->stored = node->applied = block;
 }
@@ -211,7 +211,7 @@ static void a_container_that_has_crashed_unseen_is_restarted(void **state)
 static void exit_with_halt_line(bool is_catching_up)
 {
     arm_node();
-    agent->upgrade->node.is_catching_up = is_catching_up;
+    agent->sight.is_catching_up = is_catching_up;
     answer_with(HEIGHT - 300);
     write_file("node.log", "INF halting node per configuration height=500 time=0\n");
     poll_after(500);
@@ -237,7 +237,7 @@ static void a_line_from_before_an_answer_is_no_halt(void **state)
 {
     (void)state;
     arm_node();
-    agent->upgrade->node.is_catching_up = true;
+    agent->sight.is_catching_up = true;
     write_file("node.log", "INF halting node per configuration height=500 time=0\n");
     for (uint64_t block = 100; block < 102; block++) {
         answer_with(block);

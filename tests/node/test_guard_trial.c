@@ -302,6 +302,30 @@ static void a_first_installation_at_the_height_is_undone(void **state)
     assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_RESTORE);
 }
 
+static const char *installed;
+
+static const char *get_installed(void *state)
+{
+    (void)state;
+    return installed;
+}
+
+static void a_version_by_hand_stays_although_its_name_begins_like_the_failed_one(void **state)
+{
+    (void)state;
+    driver.installed = get_installed;
+    installed = strcpy(runtime.previous, "v1");
+    begin_install();
+    installed = "v2";
+    assert_int_equal(guard_begin_step(agent, STEP_START), STEP_START);
+    agent->core.memory.failed = true;
+    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_RESTORE);
+    installed = "v2@sha256:0a";
+    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_RESTORE);
+    installed = "v2.1";
+    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_START);
+}
+
 /* --- a waived budget --- */
 
 static void a_waiver_lasts_as_long_as_its_request(void **state)
@@ -366,6 +390,7 @@ int main(void)
         TEST(a_failed_installation_leads_not_back_over_the_height),
         TEST(the_operator_can_return_over_the_height),
         TEST(a_first_installation_at_the_height_is_undone),
+        TEST(a_version_by_hand_stays_although_its_name_begins_like_the_failed_one),
         TEST(a_waiver_lasts_as_long_as_its_request),
         TEST(a_request_that_replaces_a_waived_one_has_a_budget),
         TEST(a_node_is_in_sync_only_after_a_recent_block),
