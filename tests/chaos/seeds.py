@@ -1,4 +1,6 @@
 """Says which kind of story a seed draws."""
+import random
+
 from .networks.story import (
     FIRST_SEED,
     draw_missed_vote_story,
@@ -6,12 +8,21 @@ from .networks.story import (
     draw_network_story,
 )
 from .pair_stories import draw_pair_story
-from .story import Story, draw_story
+from .story import SUBJECTS, Story, draw_general_story, draw_story
 
 PAIR_SEEDS = range(3001, 3301)
 MISSED_VOTE_SEEDS = range(3407, 3409)
 MIXED_RETURN_SEED = 3409
 NETWORK_SEEDS = range(FIRST_SEED, 100000)
+ANY_SUBJECT_SEEDS = range(1000001, 2000001)
+DRAWN_STORIES_MIN = 40  # a subject with fewer seeds has fixed stories
+
+
+def draw_story_of_any_subject(seed: int) -> Story:
+    """Draws a subject in proportion to its seeds, and a new story of it."""
+    subjects = {PAIR_SEEDS: draw_pair_story, range(1, 301): draw_general_story} | SUBJECTS
+    draws = [draw for seeds, draw in subjects.items() if len(seeds) >= DRAWN_STORIES_MIN for _ in seeds]
+    return random.Random(f"{seed} subject").choice(draws)(seed)
 
 
 def draw_any_story(seed: int) -> Story:
@@ -19,6 +30,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_missed_vote_story(seed)
     if seed == MIXED_RETURN_SEED:
         return draw_mixed_return_story(seed)
+    if seed in ANY_SUBJECT_SEEDS:
+        return draw_story_of_any_subject(seed)
     if seed in NETWORK_SEEDS:
         return draw_network_story(seed)
     return draw_pair_story(seed) if seed in PAIR_SEEDS else draw_story(seed)
