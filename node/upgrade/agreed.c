@@ -67,7 +67,7 @@ static void follow_node(struct agent *agent, bool ours, bool is_starting)
         agreed_cancel_plan(&next);
     }
     agreed_judge_node(&next, &sight);
-    next.has_exited = !sight.answers && (next.has_exited || agreed_has_exited_silently(agent));
+    next.has_exited = agreed_has_exited_silently(agent) || (next.has_exited && !sight.answers);
     if (next.stage == AGREED_HALTED && versions_is_current(agent, &next.plan))
         next.stage = AGREED_INSTALLED;
     if (ours && next.stage != AGREED_HALTED && next.stage != AGREED_INSTALLED &&

@@ -226,6 +226,25 @@ static void a_node_that_catches_up_can_halt_between_two_answers(void **state)
     assert_int_equal(record->stage, AGREED_HALTED);
 }
 
+/* A driver that is about to restart the node does not call it down, so its last answer still counts. */
+static void a_silent_exit_is_recorded_as_soon_as_it_is_shown(void **state)
+{
+    (void)state;
+    write_file("home/config/config.toml", "log_level = \"error\"\n");
+    arm_node();
+    answer_with(HEIGHT - 5);
+    world.head = HEIGHT + 5;
+    world.health = RUNTIME_STARTING;
+    world.has_exited = true;
+    poll_after(100);
+    assert_non_null(strstr(agent->upgrade->agreed->trouble.text, "log_level hides"));
+    assert_true(record->has_exited);
+    world.health = RUNTIME_UP;
+    answer_with(HEIGHT - 4);
+    poll_after(100);
+    assert_false(record->has_exited);
+}
+
 static void a_node_in_sync_cannot(void **state)
 {
     (void)state;
@@ -340,6 +359,7 @@ int main(void)
         WITH_AGENT(a_container_that_has_crashed_unseen_is_restarted),
         WITH_AGENT(a_node_that_catches_up_can_halt_between_two_answers),
         WITH_AGENT(a_node_in_sync_cannot),
+        WITH_AGENT(a_silent_exit_is_recorded_as_soon_as_it_is_shown),
         WITH_AGENT(a_line_from_before_an_answer_is_no_halt),
         WITH_AGENT(a_halt_by_hand_is_taken_over),
         WITH_AGENT(a_plan_is_dropped_after_an_upgrade_by_hand),
