@@ -18,7 +18,7 @@ struct replay {
     struct coord core;
     bool known;   /* the core is as it was in the agent */
     bool started; /* it has been given EVENT_START */
-    bool either;  /* or not: the run began in an earlier file, and no step has followed yet */
+    bool either;  /* or not: it is from an earlier file or is new, and no step has followed yet */
 };
 
 static bool end_with(struct replay *r, enum replay_verdict verdict,
@@ -58,6 +58,15 @@ static bool same_core(const struct coord *a, const struct coord *b)
     return code_same(&one, &other);
 }
 
+/* Returns whether the core is as coord_init() leaves it. An agent begins it anew within one run
+ * whenever it has to read the blocks again, as after a halt. */
+static bool is_new_core(const struct coord *core)
+{
+    struct coord initial;
+    coord_init(&initial, core->policy, core->self);
+    return same_core(&initial, core);
+}
+
 static bool is_duration(int64_t ms)
 {
     return ms >= 0 && ms < INT64_C(1) << 50;
@@ -90,7 +99,9 @@ static bool take_core(struct replay *r, const struct journal_record *record)
     core.policy = &r->policy;
     if (!code_finished(&code) || !coord_memory_valid(&core.memory) || !policy_is_possible(&policy))
         return impossible(r, record);
-    if (r->known && r->started && !same_core(&r->core, &core))
+    if (r->started && is_new_core(&core))
+        r->either = true;
+    else if (r->known && r->started && !same_core(&r->core, &core))
         return end_with(r, REPLAY_DIFFERS, record,
                         "its state does not follow from the steps before it");
     r->policy = policy;

@@ -313,8 +313,8 @@ class Fleet:
         """Every journal once more through the core: the same decisions."""
         for host in self.hosts:
             done = subprocess.run([STAGGER, "replay", str(host.agent_dir)], stdout=subprocess.PIPE,
-                                  stderr=subprocess.STDOUT, text=True, check=False)
-            assert done.returncode == 0, f"stagger replay of agent {host.number}: {done.returncode}: {done.stdout[-1500:]}"
+                                  stderr=subprocess.PIPE, text=True, check=False)
+            assert done.returncode == 0, f"stagger replay of agent {host.number}: {done.stderr}{done.stdout[-1500:]}"
 
     def heard(self):
         """Gossip reaches everybody."""

@@ -127,6 +127,24 @@ static void test_an_alert(void **state)
     sim_close(&sim);
 }
 
+/* An agent begins its core anew after a halt, or whenever it has to read the blocks again. */
+static void test_a_core_that_begins_anew_in_one_run(void **state)
+{
+    (void)state;
+    begin(0, false);
+    const struct journal_disk disk = sim_disk(&sim);
+    record_turn(&w, &disk);
+    world_start(&w, JOURNAL_KEPT);
+    world_block(&w);
+    record_close();
+    struct replay_result result = replay(JOURNAL_NAME, NULL);
+    assert_string_equal(result.fault.text, "");
+    assert_int_equal(result.verdict, REPLAY_SAME);
+    assert_int_equal(result.steps, recorder.events);
+    world_close(&w);
+    sim_close(&sim);
+}
+
 /* Each step that had an effect, told falsely: replay says where. */
 static void test_falsified_effects(void **state)
 {
@@ -249,6 +267,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_turn),
         cmocka_unit_test(test_an_alert),
+        cmocka_unit_test(test_a_core_that_begins_anew_in_one_run),
         cmocka_unit_test(test_falsified_effects),
         cmocka_unit_test(test_written_anew_at_every_move),
         cmocka_unit_test(test_killed_after_every_effect),
