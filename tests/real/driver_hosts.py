@@ -16,6 +16,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
+from unittest import SkipTest
 
 from tests.package.machine import Machine
 from tests.real.host_lifecycle import enter_new_network_namespace
@@ -75,14 +76,14 @@ def start_supervisors(kinds: list[type["DriverHost"]]) -> Iterator[Supervisors]:
     with contextlib.ExitStack() as stack:
         supervisors = Supervisors(Engine(), Machine("systemd-sysv", "dbus"))
         stack.callback(supervisors.engine.close)
-        if any(issubclass(kind, SystemdHost) for kind in kinds):
-            stack.enter_context(supervisors.machine)
-            install_stagger(supervisors.machine.root)
-        enter_new_network_namespace()
         try:
+            if any(issubclass(kind, SystemdHost) for kind in kinds):
+                stack.enter_context(supervisors.machine)
+                install_stagger(supervisors.machine.root)
+            enter_new_network_namespace()
             if any(issubclass(kind, DockerHost) for kind in kinds):
                 supervisors.engine.start()
-        except Missing as why:
+        except (Missing, SkipTest) as why:
             skip(why)
         yield supervisors
 
