@@ -204,6 +204,7 @@ class History:
     began_at: float = 0
     ended_at: float = 0
     recovered: bool = False
+    replay_fault: str = ""
     versions: dict[str, Version] = field(default_factory=dict)
     targets: dict[str, str] = field(default_factory=dict)  # what `--to` takes, and the version that it last stood for
     runs: list[Run] = field(default_factory=list)

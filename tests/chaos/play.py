@@ -125,6 +125,7 @@ async def tell_story(story: Story, host: Host) -> None:
     await host.agent.ask_status()
     host.take_inventory()
     host.history.end_state = read_end_state(host)
+    await host.agent.replay_journal()
 
 
 async def run_story(story: Story, clock: Clock, recorder: Recorder) -> None:

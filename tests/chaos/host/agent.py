@@ -108,6 +108,12 @@ class Agent:
         statuses.append(Status(now(), started_at, answer, dict(self.recorder.history.targets)))
         return answer
 
+    async def replay_journal(self) -> None:
+        """Puts into the history why `stagger replay` has not come to the agent's decisions, if so."""
+        status, text = await self.processes.try_run(["/bin/sh", "-c", f"exec {STAGGER} replay {AGENT_DIR} >/dev/null"])
+        if status != 0 and (AGENT_DIR / "journal").exists():
+            self.recorder.history.replay_fault = f"status {status}: {text}"
+
 
 def summarize(answer: dict[str, Any]) -> object:
     """Returns what has to change for a status to be logged again."""

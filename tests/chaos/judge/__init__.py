@@ -14,7 +14,7 @@ from .facts import Violation, Violations
 from .group import check_group_keeps
 from .heights import check_halts_at_height
 from .installs import check_runs_installed
-from .outcome import check_no_crash, check_recovers
+from .outcome import check_no_crash, check_recovers, check_replays
 from .requests import check_can_restart, check_requests_end
 from .starts import check_held_down, check_one_signer, check_state_rises
 from .status import check_true_status
@@ -46,6 +46,7 @@ INVARIANTS = {
     "halts-at-height": Invariant(check_halts_at_height),
     "group-keeps": Invariant(check_group_keeps, depends_on_speed=True),
     "recovers": Invariant(check_recovers, depends_on_speed=True),
+    "replays": Invariant(check_replays),
     "no-crash": Invariant(check_no_crash),
     "one-chain": Invariant(None),
     "network-returns": Invariant(None, depends_on_speed=True),

@@ -1,4 +1,4 @@
-"""Judges how a story ends: `recovers` and `no-crash`."""
+"""Judges how a story ends: `recovers`, `replays` and `no-crash`."""
 from ..history import Event, History
 from ..network import UPGRADE_NAME
 from .facts import WORK_BY_HAND, Violation, Violations, lacks_room
@@ -27,6 +27,11 @@ def check_recovers(history: History) -> Violations:
         yield Violation(history.ended_at, "a prepared upgrade was not installed at its height")
     if not history.recovered:
         yield Violation(history.ended_at, "the validator does not sign again", history.statuses[-1].answer["headline"])
+
+
+def check_replays(history: History) -> Violations:
+    if history.replay_fault:
+        yield Violation(history.ended_at, "the journal does not replay", history.replay_fault)
 
 
 def check_no_crash(history: History) -> Violations:

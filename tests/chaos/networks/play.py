@@ -170,6 +170,7 @@ async def look_last(host: NetworkHost) -> None:
     host.take_inventory()
     host.history.recovered, host.history.ended_at = host.signs_steadily(2), now()
     host.history.end_state = read_end_state(host)
+    await host.agent.replay_journal()
     if host.cluster.history.upgrades:
         _, text = await host.processes.try_run([STAGGER, "upgrade", "history", "--json"])
         with contextlib.suppress(ValueError):
