@@ -248,10 +248,18 @@ static bool is_height_out_of_reach(const struct agent *agent)
                agent->upgrade->agreed->record.plan.height;
 }
 
+/* Returns whether the agent is changing or restarting the node. A turn that only repeats its start
+ * does what a supervisor would, and knows no more. */
+static bool is_node_being_restarted(const struct agent *agent)
+{
+    enum coord_step_kind step = agent->node.step;
+    return step == STEP_START ? agent->guard.signing.was_stopped : step != STEP_NONE;
+}
+
 bool agreed_has_exited_silently(const struct agent *agent)
 {
     const struct agreed_record *record = &agent->upgrade->agreed->record;
-    if (!agent->runtime || agent->node.step != STEP_NONE ||
+    if (!agent->runtime || is_node_being_restarted(agent) ||
         runtime_health(agent->runtime) == RUNTIME_UP || !has_loaded_plan(record))
         return false;
     if (runtime_falls(agent->runtime) == 0 && !runtime_has_exited(agent->runtime) &&

@@ -193,7 +193,9 @@ class Sentry(Case):
         self.agent.kill()
         self.agent.start()
         self.wait_concern("log_level hides")
-        self.assertEqual(starts.read_text(), "\n")
+        poll(lambda: any("step done: start" in line or "step failed: start" in line for line in self.agent.lines()),
+             "the turn has repeated its start", PATIENCE_S, 0.3)
+        self.assertEqual(starts.read_text(), "\n", self.agent.log())
         self.assertEqual(self.type("upgrade go").returncode, 0)
         self.wait_state("gone")
         self.assertEqual((self.read_version(), json.loads((self.home / "data/halted").read_text())["executed"]), (NEW, height))

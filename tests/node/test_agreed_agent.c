@@ -245,6 +245,22 @@ static void a_silent_exit_is_recorded_as_soon_as_it_is_shown(void **state)
     assert_false(record->has_exited);
 }
 
+static void after_a_silent_exit_only_a_restart_starts_the_node(void **state)
+{
+    struct start_facts facts = {.is_at_halt_height = false};
+    (void)state;
+    write_file("home/config/config.toml", "log_level = \"error\"\n");
+    arm_node();
+    world.health = RUNTIME_DOWN;
+    world.has_exited = true;
+    agent->node.step = STEP_START;
+    agreed_add_start_facts(agent, &facts);
+    assert_true(facts.is_at_halt_height);
+    agent->guard.signing.was_stopped = true;
+    agreed_add_start_facts(agent, &facts);
+    assert_false(facts.is_at_halt_height);
+}
+
 static void a_node_in_sync_cannot(void **state)
 {
     (void)state;
@@ -359,6 +375,7 @@ int main(void)
         WITH_AGENT(a_container_that_has_crashed_unseen_is_restarted),
         WITH_AGENT(a_node_that_catches_up_can_halt_between_two_answers),
         WITH_AGENT(a_node_in_sync_cannot),
+        WITH_AGENT(after_a_silent_exit_only_a_restart_starts_the_node),
         WITH_AGENT(a_silent_exit_is_recorded_as_soon_as_it_is_shown),
         WITH_AGENT(a_line_from_before_an_answer_is_no_halt),
         WITH_AGENT(a_halt_by_hand_is_taken_over),
