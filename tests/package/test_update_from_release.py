@@ -13,7 +13,9 @@ from tests.support.net import SHARED, skip
 
 RELEASES = sorted(path.parent.name for path in (SHARED / "released").glob("*/offers.txt"))
 INSTALL = """case $1 in
-*.deb) dpkg -i "$1" ;;
+*.deb)
+    dpkg -i "$1"
+    chown root: /var/lib/stagger ;; # the agent works as this folder's owner, and the devnet is root's
 *)
     id stagger >/dev/null 2>&1 || useradd --system --home-dir /var/lib/stagger --shell /usr/sbin/nologin stagger
     install -m 0755 "$1" /usr/bin/stagger

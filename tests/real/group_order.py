@@ -168,6 +168,7 @@ def main() -> None:
         observer.start()
         stack.callback(observer.is_over.set)
         observer.await_whole_group()
+        poll(lambda: members[VALIDATOR].status().get("signing"), "the validator signs, without which it waits for no one", PROMISED_S, 1)
         rollout = Rollout(net, members, observer)
         try:
             rollout.request(make_patch(net, case))

@@ -64,7 +64,8 @@ class Proposals(unittest.TestCase):
 
         status = self.agent.start().until(lambda status: status.get("proposals") and status.get("members"), "it shows the proposals")
         notes = [one["text"] for one in status["concerns"] if one["kind"] == "proposal"]
-        self.assertEqual(len(notes), 2, notes)
+        self.assertEqual(len(notes), 3, notes)
+        self.assertIn("the later proposal 2 for the same height counts if it passes", notes[2])
         self.assertIn("upgrade new-way at height 900000, about ", notes[1])
         self.assertGreater(datetime.fromisoformat(status["proposals"][1]["time"]).timestamp(), time.time() + 800000 * status["block_ms"] / 3000)
         with urllib.request.urlopen(f"http://127.0.0.1:{self.port}/metrics", timeout=30) as answer:
