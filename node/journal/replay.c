@@ -58,8 +58,8 @@ static bool same_core(const struct coord *a, const struct coord *b)
     return code_same(&one, &other);
 }
 
-/* Returns whether the core is as coord_init() leaves it. An agent begins it anew within one run
- * whenever it has to read the blocks again, as after a halt. */
+/* Returns whether the core is as coord_init() leaves it. A running agent starts it from scratch
+ * whenever it has to read the blocks again. */
 static bool is_new_core(const struct coord *core)
 {
     struct coord initial;

@@ -127,8 +127,8 @@ static void test_an_alert(void **state)
     sim_close(&sim);
 }
 
-/* An agent begins its core anew after a halt, or whenever it has to read the blocks again. */
-static void test_a_core_that_begins_anew_in_one_run(void **state)
+/* An agent starts its core from scratch whenever it has to read the blocks again. */
+static void test_a_core_that_starts_again_in_one_run(void **state)
 {
     (void)state;
     begin(0, false);
@@ -267,7 +267,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_turn),
         cmocka_unit_test(test_an_alert),
-        cmocka_unit_test(test_a_core_that_begins_anew_in_one_run),
+        cmocka_unit_test(test_a_core_that_starts_again_in_one_run),
         cmocka_unit_test(test_falsified_effects),
         cmocka_unit_test(test_written_anew_at_every_move),
         cmocka_unit_test(test_killed_after_every_effect),
