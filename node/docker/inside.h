@@ -26,6 +26,7 @@ struct docker_inside {
     int64_t grace_ms;   /* how long the node gets to exit */
     uint64_t seen_run,
         seen_binary; /* fingerprints of a run of the node, and of its file when that was first seen */
+    bool is_binary_copied; /* an entry point was seen to write that file at the container's start */
     void *owner;
     void (*done)(void *owner, bool ok, const char *text);
     void (*sight)(void *owner, bool ok, const char *text); /* the same for docker_inside_runs() */

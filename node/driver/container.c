@@ -181,11 +181,14 @@ struct volume_binary container_find_volume_binary(const struct container *contai
                  inside->program + strlen(mount->inside));
         found = (struct volume_binary){.fingerprint = 0};
         snprintf(found.path, sizeof found.path, "%.*s", (int)sizeof found.path - 1, path);
-        if (is_between_runs || lstat(path, &about) != 0 || !S_ISREG(about.st_mode))
+        if (lstat(path, &about) != 0 || !S_ISREG(about.st_mode))
             continue;
-        found.fingerprint = disk_fingerprint_file(path);
-        found.is_lasting =
-            about.st_mtime < started.seconds || about.st_mtime > started.seconds + ENTRY_POINT_S;
+        bool is_copied =
+            about.st_mtime >= started.seconds && about.st_mtime <= started.seconds + ENTRY_POINT_S;
+        /* Until the node runs, its entry point may not have copied yet, so the last finding stays. */
+        inside->is_binary_copied = is_copied || (is_between_runs && inside->is_binary_copied);
+        found.is_lasting = !inside->is_binary_copied;
+        found.fingerprint = is_between_runs ? 0 : disk_fingerprint_file(path);
     }
     if (found.fingerprint == 0)
         return found;

@@ -6,6 +6,8 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <time.h>
 
 #include <cmocka.h>
 
@@ -13,6 +15,7 @@
 #include "node/docker/docker.h"
 #include "node/docker/look.h"
 #include "node/docker/pair.h"
+#include "node/driver/container.h"
 
 /* --- a world of two places --- */
 
@@ -570,6 +573,33 @@ static void names(void **unused)
     assert_false(docker_escape("0123456789abcdef", out, sizeof out));
 }
 
+/* Returns whether /etc/passwd, as the binary on a volume, counts as lasting in a container that has
+ * started `later_s` after the file was written. */
+static bool is_binary_lasting(struct docker_inside *inside, time_t later_s,
+                              enum docker_process node)
+{
+    struct container container = {.seen = {.running = true, .mounts = {{"/volume", "/etc"}}}};
+    struct stat about;
+    assert_int_equal(stat("/etc/passwd", &about), 0);
+    time_t started = about.st_mtime + later_s;
+    strftime(container.seen.started_at, sizeof container.seen.started_at, "%FT%TZ",
+             gmtime(&started));
+    inside->process = node;
+    inside->inspected_ms = zclock_mono() + 60000; /* so that no engine is asked */
+    return container_find_volume_binary(&container, inside).is_lasting;
+}
+
+static void a_binary_on_a_volume_lasts_between_runs(void **state)
+{
+    (void)state;
+    struct docker_inside inside = {.program = "/volume/passwd"};
+    assert_true(is_binary_lasting(&inside, 600, DOCKER_NO_PROCESS));
+    assert_true(is_binary_lasting(&inside, 600, DOCKER_PROCESS_RUNS));
+    assert_false(is_binary_lasting(&inside, 0, DOCKER_PROCESS_RUNS)); /* an entry point copies it */
+    assert_false(is_binary_lasting(&inside, 600, DOCKER_NO_PROCESS)); /* and is about to again */
+    assert_true(is_binary_lasting(&inside, 600, DOCKER_PROCESS_RUNS));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -584,6 +614,7 @@ int main(void)
         cmocka_unit_test(a_target_that_changes),
         cmocka_unit_test(defaults_of_the_old_image_do_not_stay),
         cmocka_unit_test(entry_points),
+        cmocka_unit_test(a_binary_on_a_volume_lasts_between_runs),
         cmocka_unit_test(volumes_and_links),
         cmocka_unit_test(endpoints),
         cmocka_unit_test(networks),
