@@ -22,8 +22,10 @@ static bool check_turn_settled(const struct step *s)
         view_signed(s->view, c->self, c->head))
         c->signing = c->head;
     uint64_t m = view_charter(s->view)->settle_blocks;
-    /* The blocks since then can come all at once, from other nodes, as a version on trial has got stuck. */
-    if (c->policy->heeds_node && c->node.unproven && c->head.n >= c->signing.n + m &&
+    /* That signature proves nothing once the validator is silent again: a version on trial can have
+     * got stuck since, and a spare can have made it while the node waited for its start. */
+    bool is_in_doubt = c->node.unproven || step_runtime_works(s);
+    if (c->policy->heeds_node && is_in_doubt && c->head.n >= c->signing.n + m &&
         !view_live(s->view, c->self))
         c->signing = HEIGHT_NONE;
     if (is_synced_on_idle_chain(s))

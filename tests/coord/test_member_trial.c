@@ -79,6 +79,24 @@ static void exits_count_while_it_is_started(void **state)
     assert_int_equal(coord_memory(&w->core)->step, STEP_RESTORE);
 }
 
+static void a_signature_during_a_rollback_does_not_end_the_turn_later(void **state)
+{
+    (void)state;
+    struct member_world *w = world_begin_turn(&world, COORD_SETTLING);
+    w->manual = true;
+    for (int i = 0; i < 3; i++)
+        report_node_exit(w);
+    assert_int_equal(coord_memory(&w->core)->step, STEP_RESTORE);
+    world_blocks(w, 5);
+    w->silent[US] = true;
+    world_blocks(w, 8);
+    world_event(w, (struct coord_event){.kind = EVENT_RUNTIME,
+                                        .runtime = {.step = STEP_RESTORE, .ok = true}});
+    assert_int_equal(world_state(w), COORD_SETTLING);
+    w->manual = false;
+    assert_rolled_back(w);
+}
+
 /* The count of exits survives a restart of the agent. */
 static void exits_survive_the_agent(void **state)
 {
@@ -613,6 +631,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(it_exits_again_and_again),
+        TEST(a_signature_during_a_rollback_does_not_end_the_turn_later),
         TEST(exits_count_while_it_is_started),
         TEST(exits_survive_the_agent),
         TEST(it_stalls),
