@@ -50,7 +50,8 @@ struct agent_alarm {
     /* These are the conclusions of the latest poll. */
     enum alarm_answer answer;
     bool is_silent;            /* alarm_is_node_silent() */
-    bool is_migrating;         /* a new version works, and has not opened its RPC */
+    bool is_loading;           /* the node works, and has not opened its RPC since its start */
+    bool is_migrating;         /* the same, with a new version */
     bool might_migrate_unseen; /* it has not opened it, and its work cannot be watched */
 };
 

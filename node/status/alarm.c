@@ -98,13 +98,20 @@ static bool is_upgrade_past(const struct agent *agent, const struct halt_progres
                       : guard_judge_chain(agent) == VERDICT_CHAIN_MOVES;
 }
 
-/* Returns whether the node, which does not answer, might be converting its data. */
-static bool might_migrate(const struct agent *agent)
+/* Returns whether the version is new to the node's data, and so might convert them. */
+static bool is_version_new(const struct agent *agent)
 {
-    bool is_new = agent->follow.halted || agent->node.facts.is_switch_unproven ||
-                  (guard_has_previous_version(agent) && !agent->guard.trial.evidence.has_opened);
+    return agent->follow.halted || agent->node.facts.is_switch_unproven ||
+           (guard_has_previous_version(agent) && !agent->guard.trial.evidence.has_opened);
+}
+
+/* Returns whether the node, which does not answer, might be loading or converting its data. */
+static bool might_load(const struct agent *agent)
+{
+    bool is_opening = is_version_new(agent) || (agent->feed && feed_own(agent->feed)->seen_ms <
+                                                                   agent->queries.node_started_ms);
     bool is_started = agent->node.step == STEP_NONE || agent->node.step == STEP_START;
-    return is_new && is_started && agent->runtime && !agent->guard.progress.answers &&
+    return is_opening && is_started && agent->runtime && !agent->guard.progress.answers &&
            runtime_health(agent->runtime) != RUNTIME_DOWN && !agent_is_in_maintenance(agent) &&
            !agent->node.fails && !guard_is_crashing(agent);
 }
@@ -115,18 +122,19 @@ static bool can_watch_work(const struct agent *agent)
     return runtime_pid(agent->runtime) > 0 || place_home(agent->settings);
 }
 
-/* Updates whether the node is seen to migrate, for an upgrade or for a version on trial. */
+/* Updates whether the node is seen to load its data, which with a new version counts as a migration. */
 static void watch_migration(struct agent *agent)
 {
     struct agent_alarm *alarm = &agent->alarm;
-    bool is_possible = might_migrate(agent), is_watched = is_possible && can_watch_work(agent);
+    bool is_possible = might_load(agent), is_watched = is_possible && can_watch_work(agent);
     if (!is_watched)
         alarm->works = (struct node_progress){.sampled_ms = 0};
     else if (node_progress_is_active(&alarm->works, runtime_pid(agent->runtime),
                                      place_home(agent->settings)))
         alarm->worked_ms = zclock_mono();
-    alarm->is_migrating = is_watched && measure_age_ms(alarm->worked_ms) < MIGRATION_PAUSE_MS;
-    alarm->might_migrate_unseen = is_possible && !is_watched;
+    alarm->is_loading = is_watched && measure_age_ms(alarm->worked_ms) < MIGRATION_PAUSE_MS;
+    alarm->is_migrating = alarm->is_loading && is_version_new(agent);
+    alarm->might_migrate_unseen = is_possible && !is_watched && is_version_new(agent);
 }
 
 /* Adds the facts about an upgrade in progress. A migration that cannot be watched counts as a step

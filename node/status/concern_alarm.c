@@ -80,7 +80,7 @@ static struct advice advise_on_silent_node(const struct agent *agent)
     const struct advice log = remedy_advise_log(agent->settings);
     uint64_t own = sight->block.height, head = guard_chain_height(agent);
     bool is_busy =
-        agent->alarm.is_migrating ||
+        agent->alarm.is_loading ||
         (sight->answers && own + CONCERN_BEHIND_BLOCKS < head && guard_is_node_rising(agent));
     const struct advice cause =
         is_busy ? (struct advice){.text = ""} : advise_on_no_signature(agent);
@@ -88,7 +88,7 @@ static struct advice advise_on_silent_node(const struct agent *agent)
     char state[160], peers[STATUS_PEERS_MAX];
     if (!sight->answers)
         snprintf(state, sizeof state, "does not answer%s",
-                 agent->alarm.is_migrating ? ", and is busy, as in a migration" : "");
+                 agent->alarm.is_loading ? ", and is busy, as in a migration" : "");
     else if (head > own + 1)
         snprintf(state, sizeof state, "is at block %" PRIu64 ", and others are at %" PRIu64, own,
                  head);

@@ -183,7 +183,7 @@ static struct advice advise_on_hanging_node(const struct agent *agent)
 {
     const struct advice mend = advise_undo_or_restart(agent),
                         log = remedy_advise_log(agent->settings);
-    bool can_mend = shell_has_command(&mend.remedy) && !agent->alarm.is_migrating;
+    bool can_mend = shell_has_command(&mend.remedy) && !agent->alarm.is_loading;
     struct advice advice = {.remedy = can_mend ? mend.remedy : log.remedy};
     text_fit(advice.text, sizeof advice.text,
              "its node is running, but %s: if it hangs, %s; it may still be "

@@ -151,6 +151,24 @@ static bool is_refused_as_migration(bool now)
     return is_refused;
 }
 
+static void any_version_can_be_loading_after_its_start(void **state)
+{
+    (void)state;
+    node_pid = 1;
+    is_node_active = true;
+    night.agent->guard.progress.answers = false;
+    poll_after(0);
+    assert_false(night.agent->alarm.is_loading); /* it has answered, so it hangs */
+
+    night.agent->queries.node_started_ms = zclock_mono() + MINUTE_MS;
+    poll_after(0);
+    assert_true(night.agent->alarm.is_loading);
+    assert_false(is_refused_as_migration(false));
+    is_node_active = false;
+    poll_after(30000);
+    assert_false(night.agent->alarm.is_loading);
+}
+
 static void a_plain_reboot_spares_a_migration(void **state)
 {
     (void)state;
@@ -238,6 +256,7 @@ int main(void)
         TEST(empty_blocks_at_their_interval_disprove_nothing),
         TEST(a_maintenance_keeps_its_deadline_with_a_new_agent),
         TEST(a_state_sync_keeps_its_deadline_until_a_block),
+        TEST(any_version_can_be_loading_after_its_start),
         TEST(a_plain_reboot_spares_a_migration),
         TEST(a_restart_replaces_only_a_plain_reboot),
         TEST(the_wait_for_a_restart_ends_when_the_alarm_rings),
