@@ -5,6 +5,7 @@ from ..history import Actor, Event, Version
 from ..machine.processes import Output, Process
 from ..machine.puppets import Puppet
 from .node import read_actor
+from .node_log import NodeLog
 from .supervisor import Driver, Service, point_link
 
 VERSIONS = Path("/opt/node")
@@ -18,7 +19,7 @@ class ScriptedDriver(Driver):
     async def install(self, first: Version) -> str:
         self.switch_by_hand(self.stage(first))
         self.previous, self.has_reinstalled = first.name, False
-        self.log: list[str] = []
+        self.log = NodeLog()
         self.output = Output(self.log.append)
         self.puppets.add_command("node-install", self.run_install_script)
         self.service = Service(self.processes, self.spawn_service, RESTART_S)

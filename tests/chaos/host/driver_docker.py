@@ -14,6 +14,7 @@ from ..machine.clock import EPOCH_S, now
 from ..machine.processes import Output, Process, list_children, show_control_group
 from ..machine.puppets import Puppet
 from .node import read_actor
+from .node_log import NodeLog
 from .supervisor import GRACE_S, Driver, Service
 
 IMAGES = Path("/var/lib/docker/images")
@@ -40,7 +41,7 @@ class Container:
         self.host_config = config.pop("HostConfig")
         self.config = {**engine.describe_image(), "Labels": {}, "WorkingDir": "", **config}
         self.binary = IMAGES / self.image / "bin" / engine.binary_name
-        self.log: list[str] = []
+        self.log = NodeLog()
         self.output = Output(self.log.append)
         self.service = Service(engine.processes, self.spawn, RESTART_S)
         self.service.on_change = lambda: engine.announce(self, "start" if self.service.process and self.service.wanted else "die")
@@ -83,8 +84,8 @@ class Container:
                  for node in self.engine.nodes.list_running() if node.puppet.pid in list_children(first)]
         return 200, {"Titles": ["UID", "PID", "PPID", "CMD"], "Processes": rows}
 
-    def read_log(self) -> bytes:
-        return b"".join(struct.pack(">BxxxI", 1, len(line.encode()) + 1) + line.encode() + b"\n" for line in self.log[-500:])
+    def read_log(self, since: float) -> bytes:
+        return b"".join(struct.pack(">BxxxI", 1, len(line.encode()) + 1) + line.encode() + b"\n" for line in self.log.list_lines(since)[-500:])
 
 
 class DockerDriver(Driver):
@@ -170,7 +171,7 @@ class DockerDriver(Driver):
         if verb in ("start", "restart"):
             container.service.start(read_actor(puppet.environment))
         if verb == "logs":
-            puppet.say("\n".join(container.log[-50:]))
+            puppet.say("\n".join(container.log.list_lines()[-50:]))
         return 0
 
     def use_image(self, puppet: Puppet, words: list[str]) -> int:
@@ -247,7 +248,7 @@ class DockerDriver(Driver):
         if action == "top":
             return container.list_processes()
         if action == "logs":
-            return 200, container.read_log()
+            return 200, container.read_log(float(query.get("since", 0)))
         if action in ("start", "stop") and container.is_running == (action == "start"):
             return 304, b""
         if action == "start":

@@ -45,6 +45,7 @@ from .driver_docker import DockerDriver, make_id
 from .driver_process import ProcessDriver
 from .driver_systemd import SystemdDriver
 from .node import ACTOR_VARIABLE, APP_SETTINGS, Nodes
+from .node_log import NodeLog
 from .node_user import NodeUser
 from .page_cache import PageCache
 from .supervisor import Driver
@@ -355,7 +356,8 @@ class Host:
 
     async def run_journalctl(self, puppet: Puppet) -> int:
         of_agent = any("stagger" in word for word in puppet.arguments)
-        lines = self.agent.journal if of_agent else getattr(self.driver, "log", [])
+        since = next((float(word.partition("@")[2]) for word in puppet.arguments if word.startswith("--since=@")), 0)
+        lines = self.agent.journal if of_agent else getattr(self.driver, "log", NodeLog()).list_lines(since)
         as_json = any("json" in word for word in puppet.arguments)
         shown = reversed(lines[-50:]) if "--reverse" in puppet.arguments else lines[-50:]
         puppet.say("\n".join(json.dumps({"MESSAGE": line}) if as_json else line for line in shown))

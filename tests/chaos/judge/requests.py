@@ -14,6 +14,7 @@ from .facts import (
 AGENT_ACCIDENTS = (Event.AGENT_KILLED, Event.AGENT_KEPT_DOWN, Event.HOST_CRASHED, Event.HOST_BOOTED)
 ENDS_MAINTENANCE = ("unpause", "cancel", "forget", "tx unpause", "reboot")
 STARTUP_S = 30  # until a new agent takes commands
+START_S = 3  # until a driver confirms a start; a restart that is typed before that joins it
 RESTART_S = 180  # for a restart that needs no turn, with the wait for a halt and a node that ignores SIGTERM
 ANSWER_S = 120  # from the end of a request until `--wait` has to return
 TURN_S = 12 * 60  # in which a healthy validator gets its turn among healthy others, and completes it
@@ -162,7 +163,8 @@ def describe_false_success(history: History, command: Command) -> str:
     near = [*history.find_blocks(0, at)[-1:], *history.find_blocks(at, FOREVER)[:2]]
     if is_restart(command) and not any(command.at <= run.at <= at or (run.at <= command.at < run.serves_at) for run in history.runs):
         has_joined = (status := find_status(history, command.at)) and (is_in_turn(status) or status.answer.get("errand") == "reboot")
-        return "" if has_joined else "the node was not restarted"
+        is_starting = any(run.by == Actor.STAGGER and run.at <= command.at < run.at + START_S for run in history.runs)
+        return "" if has_joined or is_starting else "the node was not restarted"
     is_mute = (before := find_status(history, command.at)) and before.answer.get("state") == "SETTLING" and \
         not any(block.signed for block in history.find_blocks(0, at)[-4:])
     if command.is_a("pause") and history.chain in ("kira", "dcl") and len(near) == 3 and all(block.in_set for block in near) and \
