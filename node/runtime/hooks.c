@@ -66,9 +66,10 @@ static const char *choose_target(const struct runtime *runtime, const struct run
 {
     if (!job)
         return runtime->target;
-    if (job->step == STEP_RESTORE && !*job->target) /* or a script would take it for a restart */
-        return runtime->config.facts->on_trial;
     bool installs = job->step == STEP_REINIT && !is_hook;
+    bool restores = job->step == STEP_RESTORE || (installs && job->back);
+    if (restores && !*job->target) /* or a script would take it for a restart */
+        return job->back ? runtime->config.facts->plan : runtime->config.facts->on_trial;
     return job->is_switch && !installs ? runtime->config.facts->plan : job->target;
 }
 

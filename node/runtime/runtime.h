@@ -96,8 +96,8 @@ struct runtime_facts {
     char on_trial[RUNTIME_TARGET_MAX]; /* its name, or "" */
     bool at_height; /* the steps are an upgrade's, from which nothing returns by itself */
     enum backup_health health;     /* of the node, before it was stopped */
-    bool is_switch;                /* the step is one of the switch at a height, */
-    char plan[RUNTIME_TARGET_MAX]; /* for this upgrade; "" if it only restarts the node */
+    bool is_switch;                /* the step is one of the switch at a height */
+    char plan[RUNTIME_TARGET_MAX]; /* that upgrade, or the one to undo; "" for a restart */
     enum runtime_backup backup;
     /* The backup from before a patch that is being undone after its trial, or "". It is kept, and returns without its settings. */
     char older_backup[RUNTIME_WORD_MAX];

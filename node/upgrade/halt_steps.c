@@ -232,6 +232,9 @@ bool halt_steps_prepare(struct halt *halt, struct node_step *step, struct fault 
         get_previous_version(halt, step->version);
     else
         snprintf(step->version, sizeof step->version, "%s", halt->kept.name);
+    bool has_new_version = halt->kept.placed == 1; /* only the first attempt installs it */
+    if (step->back && has_new_version)
+        snprintf(step->plan, sizeof step->plan, "%s", halt->kept.name);
     if (step->kind == STEP_STOP)
         sight_forget(agent);
     if (step->kind != STEP_START)

@@ -9,7 +9,7 @@
 struct node_step {
     enum coord_step_kind kind;
     char version[RUNTIME_TARGET_MAX]; /* to install, or to run after the step */
-    char plan[RUNTIME_TARGET_MAX];    /* the name of the upgrade at a height; "" for any other */
+    char plan[RUNTIME_TARGET_MAX];    /* the upgrade at a height, or the one to undo; else "" */
     bool plain;                       /* it is known to have no command `pre-upgrade` */
     bool back;                        /* it is the previous version */
     bool is_first;                    /* no attempt has begun yet */

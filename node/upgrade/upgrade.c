@@ -150,7 +150,8 @@ static const char *dispatch_operator_command(struct agent *agent, enum ladder_co
     struct halt *halt = &agent->upgrade->halt;
     const struct ladder_memory *m = &halt->core.memory;
     if (command == LADDER_RETRY) {
-        halt->kept.placed = 0; /* there may be another program */
+        if (halt->kept.placed == m->attempt + 1)
+            halt->kept.placed = 0; /* there may be another program */
         halt_lend_node(halt);
     }
     halt->event(halt, (struct ladder_event){.kind = LADDER_OPERATOR, .command = command});
