@@ -32,16 +32,20 @@ static bool is_mute_for_wrong_key(const struct agent *agent, const struct coord_
 /* Returns whether a requested restart costs no signature because the node is stuck, keeps exiting,
  * or has a wrong key or a stale signing state. Blocks do not show all that if the node is their only
  * source. The last alarm covers any other cause, but it also rings in a halt that is not proven, so
- * it counts only if the operator has asked since the node last worked. */
+ * it counts only if the operator has asked since the node last worked. An upgrade that only awaits
+ * its first signature yields to such a request too, if the chain has left the node behind. */
 static bool is_restart_harmless(const struct agent *agent, const struct coord_node *node)
 {
     bool is_stuck = guard_is_left_behind(agent) && guard_is_node_stalled(agent);
     bool crashes = (guard_is_crashing(agent) || agent_turn_cannot_start(agent)) && !node->reachable;
-    bool is_overdue =
-        agent->alarm.answer == ALARM_RINGS && agent->turn.asked_ms > agent->alarm.evidence.made_ms;
-    return agent->core.memory.errand == ERRAND_REBOOT && !agent_is_upgrading(agent) &&
-           (is_stuck || is_overdue || crashes || is_mute_for_wrong_key(agent, node) ||
-            agent->guard.signing.needs_restart);
+    bool is_asked = agent->turn.asked_ms > agent->alarm.evidence.made_ms;
+    bool is_overdue = is_asked && agent->alarm.answer == ALARM_RINGS;
+    if (agent->core.memory.errand != ERRAND_REBOOT)
+        return false;
+    if (agent_is_upgrading(agent))
+        return is_stuck && is_asked && !agent_upgrade_has_node(agent) && !agent->follow.halted;
+    return is_stuck || is_overdue || crashes || is_mute_for_wrong_key(agent, node) ||
+           agent->guard.signing.needs_restart;
 }
 
 void agent_judge_trial(struct agent *agent, struct coord_node *node)

@@ -82,11 +82,11 @@ static bool is_new_binary_stalled(struct agent *agent, bool in_sync)
     struct verdict_account account = {.budget = VERDICT_NO_BUDGET};
     const struct feed_own *own = agent_get_own_node(agent);
     bool has_migrated = own->answers && own->latest.n > agent->upgrade->at_height.trial.plan.height;
+    bool is_chain_moving = agent_silent_ms(agent, HALTED_MS) == 0 || guard_is_left_behind(agent);
     const struct verdict_sight sight = {
         .now = {zclock_mono()},
         .limit_ms = settings_ms(agent->settings, SETTING_LIMITS_TRIAL),
-        .chain =
-            agent_silent_ms(agent, HALTED_MS) == 0 ? VERDICT_CHAIN_MOVES : VERDICT_CHAIN_HALTED,
+        .chain = is_chain_moving ? VERDICT_CHAIN_MOVES : VERDICT_CHAIN_HALTED,
         .answers = has_migrated,
         .is_in_sync = in_sync,
         .height = own->latest.n,
@@ -125,7 +125,7 @@ static const char *diagnose_failure(struct agent *agent)
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     struct upgrade_trial *trial = &at_height->trial;
     const struct feed_own *own = agent_get_own_node(agent);
-    bool in_sync = own->answers && !own->catching_up &&
+    bool in_sync = own->answers && !own->catching_up && !guard_is_left_behind(agent) &&
                    own->latest.n + IN_SYNC_BLOCKS >= feed_head(agent->feed).n;
     if (agent->node.halted)
         return NULL;
@@ -133,8 +133,10 @@ static const char *diagnose_failure(struct agent *agent)
         return explain_exit(agent);
     if (is_node_running(agent) && is_new_binary_stalled(agent, in_sync)) {
         trial->hangs = !in_sync;
-        return in_sync ? "it is running, but this validator signs nothing with it"
-                       : "it hung, without an answer and without any work";
+        if (in_sync)
+            return "it is running, but this validator signs nothing with it";
+        return own->answers ? "it hung, and took no further block"
+                            : "it hung, without an answer and without any work";
     }
     return trial->run.well_ms > 0 && zclock_mono() - trial->run.well_ms >= WELL_MS ? NULL : "";
 }
