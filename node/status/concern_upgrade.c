@@ -398,12 +398,12 @@ static void report_halt_progress(const struct agent *agent, const json_t *plan,
         concern->whose = CONCERN_UPGRADE;
 }
 
-/* Returns whether the list already reports a differing genesis, a new chain that can still be
- * rolled back, or the upgrade's outcome. */
-static bool has_attempt_concern(const struct concerns *all)
+/* Returns whether the list already reports a differing genesis, the upgrade's outcome, or a new
+ * chain that can still be rolled back. The last is not enough once that chain `stops`. */
+static bool has_attempt_concern(const struct concerns *all, bool stops)
 {
     for (uint32_t i = 0; i < all->count; i++)
-        if (all->list[i].kind == MESSAGE_DIGEST || all->list[i].kind == MESSAGE_TRIAL ||
+        if (all->list[i].kind == MESSAGE_DIGEST || (all->list[i].kind == MESSAGE_TRIAL && !stops) ||
             all->list[i].kind == MESSAGE_VERDICT)
             return true;
     return false;
@@ -426,9 +426,10 @@ static void check_upgrade_plan(const struct agent *agent, const struct halt_summ
     if (stands && (agent->node.fails || is_node_unready(plan) || in_bool(plan, "risks_jail"))) {
         report_node_stuck_in_upgrade(agent, plan, all);
     } else if (stands) {
-        if (does_attempt_fail_here(summary))
+        bool fails_here = does_attempt_fail_here(summary);
+        if (fails_here)
             report_attempt_failing_here(agent, summary, all);
-        if (!has_attempt_concern(all)) /* how far it is */
+        if (!has_attempt_concern(all, summary->stops && !fails_here))
             report_halt_progress(agent, plan, summary, all);
     } else if (known) {
         concern_mark_known(all, MESSAGE_UNREADY, true);

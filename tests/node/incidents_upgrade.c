@@ -189,6 +189,14 @@ static void launch_version_without_blocks(void)
     night_advance(MINUTE_MS);
 }
 
+static void stop_after_first_blocks(void)
+{
+    halt_for_upgrade();
+    set_all_announcements(ROLL_LAUNCHED);
+    night_set_upgrade(LADDER_ENROLLED, 0);
+    night_advance(MINUTE_MS);
+}
+
 static void halt_for_an_hour(void)
 {
     halt_for_upgrade();
@@ -292,6 +300,11 @@ const struct night nights_of_upgrade[] = {
      .kind = MESSAGE_HALTED, .level = MESSAGE_CRITICAL,
      .says = {"upgrade v2 is stuck", "makes no blocks", "call "},
      .remedy = "stagger upgrade give-up", .then = "You need to do nothing", .allows_more = true},
+    {"the new version stops after its first blocks", .before = advance_to_planned_upgrade,
+     .begins = stop_after_first_blocks, .ends = complete_upgrade, .whose = CONCERN_UPGRADE,
+     .kind = MESSAGE_HALTED, .level = MESSAGE_CRITICAL,
+     .says = {"upgrade v2 is stuck", "makes no blocks"}, .remedy = "stagger upgrade give-up",
+     .then = "You need to do nothing", .allows_more = true},
     {"a halt that takes an hour", .before = advance_to_planned_upgrade, .begins = halt_for_an_hour,
      .ends = complete_upgrade, .whose = CONCERN_UPGRADE, .kind = MESSAGE_HALTED,
      .level = MESSAGE_WARNING, .says = {"upgrade v2"}, .then = "You need to do nothing",
