@@ -12,11 +12,11 @@ HEIGHT_PATIENCE_S = 15 * 60
 
 def add_skip_option(host: Host) -> None:
     host.recorder.note(Event.SKIP_OPTION_ADDED)
-    host.driver.arguments = [*ARGUMENTS, SKIP_OPTION, str(host.network.upgrade_height)]
+    host.driver.set_arguments([*ARGUMENTS, SKIP_OPTION, str(host.network.upgrade_height)])
     if host.driver.agent_runs_node:
         (CONFIG.parent / "conf.d").mkdir(exist_ok=True)
         (CONFIG.parent / "conf.d/skip.conf").write_text(f"[process]\nargs = {' '.join(host.driver.arguments)}\n")
-        host.cache.write_back()
+    host.cache.write_back()
 
 
 def find_old_target(host: Host) -> str:

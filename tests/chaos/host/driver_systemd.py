@@ -98,6 +98,11 @@ class SystemdDriver(ScriptedDriver):
             if verb in ("start", "restart"):
                 self.service.start(by if now() == asked_at or by != Actor.STAGGER else Actor.SUPERVISOR)
 
+    def set_arguments(self, arguments: list[str]) -> None:
+        unit = Path("/etc/systemd/system", UNIT)
+        unit.write_text(unit.read_text().replace(" ".join(self.arguments), " ".join(arguments)))
+        super().set_arguments(arguments)
+
     async def stop_by_hand(self) -> None:
         await self.control_unit("stop", Actor.OPERATOR, now())
 

@@ -87,6 +87,10 @@ class Driver:
     async def hand_over(self) -> None:
         """Does what `stagger setup` tells the operator to do before the agent is started."""
 
+    def set_arguments(self, arguments: list[str]) -> None:
+        """Changes the node's arguments for its next start."""
+        self.arguments = arguments
+
     def stage(self, version: Version) -> str:
         """Puts a version on the host, and returns what `--to` takes for it."""
         raise NotImplementedError

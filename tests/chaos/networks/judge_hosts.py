@@ -101,8 +101,11 @@ def has_data_of_halt(copies: list[Mark], upgrade: Upgrade) -> bool:
 
 def check_halt_data(history: NetworkHistory, host: HostRecord) -> Violations:
     """The data of the halt are the way back, and stay until an attempt is final. What the operator removes lies between two inventories of
-    one instant."""
+    one instant. A host that has missed the halt installs the version in a turn, and so keeps no copy if its operator has switched backups off."""
     for upgrade in history.upgrades:
+        has_missed_halt = any(f"after the halt for upgrade {upgrade.software} without this node" in text for _, _, text in host.history.lines)
+        if has_missed_halt and not host.history.makes_backups:
+            continue
         for (before_at, before), (at, after) in pairwise(one for one in host.copies if upgrade.halted_at <= one[0] < upgrade.final_at):
             by_hand = before_at == at and host.history.count_events(at, at, Event.DATA_REPLACED_BY_HAND)
             if has_data_of_halt(before, upgrade) and not has_data_of_halt(after, upgrade) and not by_hand:
