@@ -209,9 +209,10 @@ struct agent_node {
         uint64_t blocks;
         int64_t since_ms; /* zclock_mono() */
     } early_wait;
-    struct {                 /* an upgrade at an agreed height (upgrade/agreed.h); 0: none */
-        uint64_t height;     /* at which the node is to halt */
-        uint64_t restart_by; /* before which it needs a restart, to be armed or disarmed */
+    struct {                  /* an upgrade at an agreed height (upgrade/agreed.h); 0: none */
+        uint64_t height;      /* at which the node is to halt */
+        uint64_t restart_by;  /* before which it needs a restart, to be armed or disarmed */
+        bool is_start_unsafe; /* it might have halted there unseen */
     } agreed;
 };
 

@@ -246,7 +246,13 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct advi
         return false;
     if (*trouble && !agent->node.halted && advise_on_roots_data(agent, advice))
         return true;
-    if (*trouble)
+    if (agent->node.agreed.is_start_unsafe)
+        *advice = (struct advice){
+            .text = "its node does not answer, and might have halted at the agreed height: if its "
+                    "log ends there, `stagger upgrade go` installs the new version; "
+                    "otherwise `stagger reboot` starts the old one",
+            .remedy = remedy_advise_log(agent->settings).remedy};
+    else if (*trouble)
         *advice = advise_on_exited_node(agent, trouble);
     else if (can_runtime_see_node(agent) && !out && !is_unanswered_for_long(agent))
         *advice = advise_on_hanging_node(agent);

@@ -54,6 +54,21 @@ static bool has_crashed_unattended(const struct agent *agent, const struct agree
     return falls > agreed->falls || (has_exited && has_crashed);
 }
 
+/* Says why the agent cannot tell whether the node has halted, and what to type in either case. */
+static void explain_unseen_halt(const struct agent *agent, struct fault *why)
+{
+    const char *doubt =
+        agreed_has_exited_silently(agent)
+            ? "the node has exited, and its log_level hides whether it has halted at that "
+              "height: if it has reported no error"
+            : "the node does not answer, and might have halted at that height unseen, since "
+              "process.log is not set; if its log says \"halt per configuration\" or \"halting node\"";
+    (void)fault_set(why,
+                    "%s, `stagger upgrade go` installs the new version; otherwise "
+                    "`stagger reboot` starts the old one",
+                    doubt);
+}
+
 /* Advances the stage by what has happened to the node and its version. */
 static void follow_node(struct agent *agent, bool ours, bool is_starting)
 {
@@ -159,16 +174,8 @@ static void keep_setting(struct agent *agent)
     else if (!*trouble.text && *record->policy && !keeper->can_change && *keeper->trouble.text)
         (void)fault_set(&trouble, "the container's restart policy %s cannot be put back: %.250s",
                         record->policy, keeper->trouble.text);
-    else if (!*trouble.text && agreed_has_exited_silently(agent))
-        (void)fault_set(
-            &trouble, "the node has exited, and its log_level hides whether it has halted at that "
-                      "height: if it has reported no error, `stagger upgrade go` installs the new "
-                      "version; otherwise `stagger reboot` starts the old one");
     else if (!*trouble.text && agreed_might_have_halted(agent))
-        (void)fault_set(&trouble,
-                        "the node does not answer, and might have halted at that height unseen, "
-                        "since process.log is not set; if its log says \"halt per configuration\" "
-                        "or \"halting node\", `stagger upgrade go` installs the new version");
+        explain_unseen_halt(agent, &trouble);
     if (*trouble.text && strcmp(trouble.text, agreed->trouble.text) != 0)
         agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s: %s", record->plan.name, trouble.text);
     if (!agreed->is_unsaved)
@@ -289,6 +296,7 @@ static void publish_heights(struct agent *agent)
     const struct agreed_record *record = &agent->upgrade->agreed->record;
     agent->node.agreed.height = agreed_find_wanted_height(record);
     agent->node.agreed.restart_by = find_restart_height(agent);
+    agent->node.agreed.is_start_unsafe = agreed_might_pass_height(agent);
 }
 
 void agreed_poll(struct agent *agent, bool ours)
@@ -326,7 +334,7 @@ void agreed_add_start_facts(struct agent *agent, struct start_facts *facts)
     publish_heights(agent);
     if (agreed_owns_setting(agent))
         facts->is_at_halt_height =
-            agreed->record.stage == AGREED_HALTED || agreed_has_exited_silently(agent);
+            agreed->record.stage == AGREED_HALTED || agreed_might_pass_height(agent);
     else if (facts->is_at_halt_height) /* that was before the height was removed */
         facts->is_at_halt_height =
             halt_settings_block_start(agent->settings, agent->node.facts.shown, &ignored);
@@ -343,8 +351,8 @@ void agreed_take_start_answer(struct agent *agent, enum start_answer answer, str
                         "the node has halted at height %" PRIu64 " for upgrade %.60s, and starts "
                         "again with that version",
                         next.plan.height, next.plan.name);
-    else if (answer == START_NOT_AT_HALT_HEIGHT && agreed_has_exited_silently(agent))
-        *why = agreed->trouble;
+    else if (answer == START_NOT_AT_HALT_HEIGHT && agreed_might_pass_height(agent))
+        explain_unseen_halt(agent, why);
     if (!is_starting || !start_is_allowed(answer) || next.stage == AGREED_NONE)
         return;
     agreed_node_forget(agent);

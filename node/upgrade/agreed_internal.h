@@ -65,9 +65,11 @@ void agreed_node_look(struct agent *agent);
 void agreed_node_forget(struct agent *agent);
 /* Returns what is known of the node. `is_starting` means that it is about to be started. */
 struct agreed_sight agreed_node_get_sight(struct agent *agent, bool ours, bool is_starting);
-/* Returns whether a node that logs no halt has exited by itself, when it can have reached the height.
- * Only the operator has it started then (A3). */
+/* Returns whether a node that logs no halt has exited by itself, when it can have reached the height. */
 bool agreed_has_exited_silently(const struct agent *agent);
+/* Returns whether a start could take the old version past a halt that the agent has not seen. Only
+ * the operator has it started then (A3). */
+bool agreed_might_pass_height(const struct agent *agent);
 /* Returns the node's process, or 0 if it is not known. */
 int agreed_node_get_pid(const struct agent *agent);
 

@@ -270,13 +270,26 @@ bool agreed_has_exited_silently(const struct agent *agent)
     return (is_unknown || has_height_come(agent)) && agreed_is_halt_unlogged(agent);
 }
 
+/* Returns whether the node can have come to its halt, and the agent has no log that would show it. */
+static bool can_halt_be_unseen(const struct agent *agent)
+{
+    const struct agreed *agreed = agent->upgrade->agreed;
+    return has_loaded_plan(&agreed->record) && !node_log_is_available(&agreed->watch.log) &&
+           has_height_come(agent);
+}
+
 bool agreed_might_have_halted(const struct agent *agent)
 {
-    const struct agreed_watch *watch = &agent->upgrade->agreed->watch;
+    int64_t silent_ms = zclock_mono() - agent->upgrade->agreed->watch.latest_ms;
     return agreed_has_exited_silently(agent) ||
-           (zclock_mono() - watch->latest_ms >= UNSEEN_MS &&
-            has_loaded_plan(&agent->upgrade->agreed->record) &&
-            !node_log_is_available(&watch->log) && has_height_come(agent));
+           (silent_ms >= UNSEEN_MS && can_halt_be_unseen(agent));
+}
+
+bool agreed_might_pass_height(const struct agent *agent)
+{
+    return agreed_has_exited_silently(agent) ||
+           (agent->upgrade->agreed->record.sdk != SDK_STAYS && !is_node_being_restarted(agent) &&
+            can_halt_be_unseen(agent));
 }
 
 static void cancel_query(struct agent *agent)
