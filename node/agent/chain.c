@@ -135,10 +135,25 @@ bool agent_judge_upgrade(const struct agent *agent, struct coord_node *node)
     return true;
 }
 
+/* One that is merely slow keeps its port open. Who works on the node by hand may stop it, and so may a step: only a node that has answered
+ * since its latest start can have exited. */
+static void look_closed(struct agent *agent)
+{
+    const struct feed_own *own = agent_get_own_node(agent);
+    bool answered = agent->node.answered && agent->node.step == STEP_NONE;
+    agent->node.answered = own->answers && own->seen_ms > agent->queries.node_started_ms &&
+                           agent->node.step == STEP_NONE;
+    if (agent->runtime && agent->feed && answered && !own->answers &&
+        !strstr(own->why, "timed out") && agent->core.memory.trial &&
+        !coord_in_maintenance(&agent->core.memory))
+        runtime_closed(agent->runtime, own->why);
+}
+
 void agent_tell_node(struct agent *agent)
 {
     if (!agent->turn.started || agent->follow.blind)
         return;
+    look_closed(agent); /* first, as the core might start the node, which would hide its exit */
     struct coord_event event = {.kind = EVENT_NODE, .node = agent_derive_node_state(agent)};
     if (!agent_judge_upgrade(agent, &event.node))
         agent_judge_trial(agent, &event.node);
@@ -206,20 +221,6 @@ void agent_ask_plan(struct agent *agent)
     agent->queries.plan_ticket =
         chain_ask(agent->chain, CHAIN_PLAN | CHAIN_VOTES | CHAIN_PROPERTIES, agent->self.account,
                   on_plan, agent);
-}
-
-/* One that is merely slow keeps its port open. Who works on the node by hand may stop it, and so may a step: only a node that has answered
- * since its latest start can have exited. */
-static void look_closed(struct agent *agent)
-{
-    const struct feed_own *own = agent_get_own_node(agent);
-    bool answered = agent->node.answered && agent->node.step == STEP_NONE;
-    agent->node.answered = own->answers && own->seen_ms > agent->queries.node_started_ms &&
-                           agent->node.step == STEP_NONE;
-    if (agent->runtime && agent->feed && answered && !own->answers &&
-        !strstr(own->why, "timed out") && agent->core.memory.trial &&
-        !coord_in_maintenance(&agent->core.memory))
-        runtime_closed(agent->runtime, own->why);
 }
 
 /* From here, and not from within the driver that has told it: what the core decides on may be the driver's next step. */
