@@ -9,7 +9,7 @@ SCRIPTS = {
     "chaos_mended": "tests.chaos --build {build} --no-shrink --seeds 35,81,1225,2501,2528,2529,2607,2626,2642,2648,2666,2867,3161,770140,770271,"
                     "85,116,175,193,233,2789,2835,2937,3401-3409,10157,10219,10251,"
                     "10003,10009,10015,10019,10024,10039,10045,10081,10113,10116,10118,10120,10124,10160,10299,"
-                    "1000085,1000128,1000133,1000178",
+                    "1000085,1000128,1000133,1000178,1000249,1000310,1000341,1000379,1000560,41060,41084,41088,41138",
     "chaos_dry_runs": "tests.chaos --build {build} --seeds 3341-3356 --no-shrink",
     "chaos_calm": "tests.chaos --build {build} --calm",
     "chaos_kills": "tests.chaos --build {build} --kills patch-docker*,return-command*,plan-process*,agreed-systemd* --sample 12 --no-shrink",

@@ -2,8 +2,10 @@
 import re
 from collections.abc import Iterator
 
-from ..history import Actor, History, Shift, Status
+from ..history import Actor, Event, History, Shift, Status
+from .facts import find_event
 
+UNREAD_S = 4  # in a network, the agent can take so long to read a new signing state
 SEEN_BLOCKS = 4  # of the spare: a power cut can explain one, and the latest is not complete
 NOTICED_BLOCKS = 10
 
@@ -26,10 +28,18 @@ def list_second_signers(history: History) -> Iterator[tuple[float, str]]:
             yield run.at, "started the node after its key had signed elsewhere, without the operator's word"
 
 
+def has_erased_first_signature(history: History, until: float) -> bool:
+    """Returns whether the operator has reset the node just as it signed its first block after a halt. No record of that signature is left, and
+    the agent is right to distrust the signing state of the halt."""
+    halted_at = find_event(history, Event.UPGRADE_HEIGHT_REACHED)
+    first = next((block for block in history.blocks if halted_at < block.at < until and block.signed), None)
+    return first is not None and history.count_events(first.at, first.at + UNREAD_S, Event.DATA_REPLACED_BY_HAND) > 0
+
+
 def list_wrong_alarms(history: History) -> Iterator[tuple[float, str]]:
     """Yields the statuses that miss a spare, or report one that there never was."""
     for status in history.statuses:
-        if is_alarmed(status) and not any(shift.since < status.at for shift in history.shifts):
+        if is_alarmed(status) and not any(shift.since < status.at for shift in history.shifts) and not has_erased_first_signature(history, status.at):
             yield status.at, "takes its own signatures for those of a different host"
         has_signed = any(shift.since < status.at < shift.until and
                          count_signed(history, Shift(max(shift.since, status.agent_started_at), shift.until), status.at) >= NOTICED_BLOCKS
