@@ -74,6 +74,12 @@ bool status_is_version_working(const struct agent *agent)
     return !guard_is_left_behind(agent) && !status_signs_nothing(agent, 0, &since);
 }
 
+bool status_is_version_opening(const struct agent *agent)
+{
+    return agent->core.memory.state != COORD_OFFLINE && guard_is_on_trial(agent) &&
+           !agent->guard.trial.evidence.has_opened && agent->guard.cause.exits == 0;
+}
+
 struct advice advise_undo(const struct agent *agent)
 {
     /* A node that was only restarted has nothing to return to, but a step that hangs can be

@@ -186,14 +186,6 @@ static bool can_version_be_late(const struct agent *agent)
     return m->state == COORD_OFFLINE || !(is_young || status_is_version_working(agent));
 }
 
-/* Returns whether the version on trial might only start slowly. The trial has its own limit for
- * that, so a rollback is mentioned, but is not the command to type. */
-static bool is_version_opening(const struct agent *agent)
-{
-    return agent->core.memory.state != COORD_OFFLINE && guard_is_on_trial(agent) &&
-           !agent->guard.trial.evidence.has_opened && agent->guard.cause.exits == 0;
-}
-
 /* Reports a turn or maintenance that has lasted `away_ms`, which is longer than planned. */
 static void report_overdue_turn(const struct agent *agent, struct concerns *all, int64_t away_ms)
 {
@@ -230,7 +222,7 @@ static void report_overdue_turn(const struct agent *agent, struct concerns *all,
         all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", since_ms,
         "its turn is taking longer than the planned %s: %s so far%s; %s%s%.300s; %s", meant, took,
         jail, undo.text, *undo.text ? "; " : "", explain_turn_delay(agent, &status), log.text);
-    if (!is_version_opening(agent))
+    if (!status_is_version_opening(agent))
         concern_set_remedy(agent, concern, undo.remedy);
     concern_set_remedy(agent, concern, status.why.remedy);
     concern_set_remedy(agent, concern, log.remedy);

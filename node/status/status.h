@@ -151,6 +151,9 @@ struct advice advise_next_version(const struct agent *agent);
 /* Returns whether the node follows the chain, and the validator signs with it if it is in the
  * set. If its RPC does not answer, only its signatures show that. */
 bool status_is_version_working(const struct agent *agent);
+/* Returns whether the version on trial might only start slowly. The trial has its own limit for
+ * that, so a rollback is mentioned, but is not the command to type. */
+bool status_is_version_opening(const struct agent *agent);
 
 /* --- jail.c: jail, and a validator outside of the set, on a chain without a pause --- */
 
