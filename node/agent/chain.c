@@ -135,8 +135,8 @@ bool agent_judge_upgrade(const struct agent *agent, struct coord_node *node)
     return true;
 }
 
-/* One that is merely slow keeps its port open. Who works on the node by hand may stop it, and so may a step: only a node that has answered
- * since its latest start can have exited. */
+/* Reports an exit if the port of a version on trial has closed; a slow node keeps it open. A step or anyone who works on the node by hand
+ * can stop it too, so only a node that has answered since its latest start counts. */
 static void look_closed(struct agent *agent)
 {
     const struct feed_own *own = agent_get_own_node(agent);
