@@ -324,6 +324,21 @@ static struct docker_next next_away(const struct docker_seen *seen)
     return node(PAIR_RENAME);
 }
 
+/* Removes a new node, and gives the previous one its restart policy back: that one returns, or is the model for the next. The new one
+ * must not run, nor come back by itself, before the old one may. */
+static struct docker_next next_undo(const struct docker_seen *seen)
+{
+    const struct docker_container *now = &seen->node, *before = &seen->previous;
+    const char *policy = now->replaced_restart;
+    if (now->running)
+        return stop_node(seen);
+    if (!is_off(now) && !seen->fixed)
+        return restart(false, OFF);
+    if (policy[0] != '\0' && strcmp(before->restart, policy) != 0 && !seen->fixed)
+        return restart(true, policy);
+    return clear(false, seen);
+}
+
 /* The node is there, or not, and the previous one is what it replaces. */
 static struct docker_next next_create(const struct docker_seen *seen, struct fault *fault)
 {
@@ -339,7 +354,7 @@ static struct docker_next next_create(const struct docker_seen *seen, struct fau
         return node(PAIR_CREATE);
     if (strcmp(now->image, wanted) !=
         0) /* the target was changed; the last container is the model for the next */
-        return node(before->exists ? PAIR_REMOVE : PAIR_RENAME);
+        return before->exists ? next_undo(seen) : node(PAIR_RENAME);
     if (seen->networks_missing)
         return node(PAIR_CONNECT);
     if (before->exists && !is_off(before))
@@ -446,20 +461,6 @@ static struct docker_next next_start(const struct docker_seen *seen, struct faul
 }
 
 /* --- restore --- */
-
-/* The node is new. It must not run, nor come back by itself, before the old one may. */
-static struct docker_next next_undo(const struct docker_seen *seen)
-{
-    const struct docker_container *now = &seen->node, *before = &seen->previous;
-    const char *policy = now->replaced_restart;
-    if (now->running)
-        return stop_node(seen);
-    if (!is_off(now) && !seen->fixed)
-        return restart(false, OFF);
-    if (policy[0] != '\0' && strcmp(before->restart, policy) != 0 && !seen->fixed)
-        return restart(true, policy);
-    return clear(false, seen);
-}
 
 /* The old one is back. It counts as up without its health check, which may take as long as it likes: there is nothing
  * left to go back to. */

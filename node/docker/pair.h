@@ -10,6 +10,7 @@
  *     REINIT  NAME is the one to be replaced   stop it; remove the previous one of the turn before; note its id; rename it
  *             NAME is missing                  create it from the previous one
  *             NAME is new                      connect its other networks; switch the previous one's restarts off
+ *             NAME is new, of a former target  remove it as RESTORE does
  *     START   stop the previous one, if it runs; start NAME; wait until it is up
  *     RESTORE NAME is new                      stop it, switch its restarts off; give the previous one its restart policy
  *                                              back; remove NAME; rename the previous one back

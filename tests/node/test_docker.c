@@ -405,6 +405,27 @@ static void a_target_that_changes(void **unused)
     assert_string_equal(w.previous.id, OLD);
 }
 
+/* At each action of the second REINIT the agent dies. */
+static void a_second_version_on_trial_keeps_the_restart_policy(void **unused)
+{
+    (void)unused;
+    bool ended = false, ok;
+    for (uint32_t cut = 0; !ended; cut++)
+        for (uint32_t i = 0; i < 6; i++) {
+            const char *restart = policies[i % 3];
+            struct world w = begin(restart, false);
+            ends(&w, STEP_STOP, true);
+            ends(&w, STEP_REINIT, true);
+            ends(&w, STEP_START, true);
+            w.image = "three";
+            ends(&w, STEP_STOP, true);
+            act(&w, STEP_REINIT, cut, &ended, &ok);
+            ends(&w, i < 3 ? STEP_REINIT : STEP_RESTORE, true);
+            assert_string_equal(w.node.image, i < 3 ? "three" : "one");
+            assert_string_equal(w.node.restart, restart);
+        }
+}
+
 /* --- bodies --- */
 
 static json_t *parse(const char *text)
@@ -612,6 +633,7 @@ int main(void)
         cmocka_unit_test(a_start_is_alone),
         cmocka_unit_test(a_node_inside_its_container),
         cmocka_unit_test(a_target_that_changes),
+        cmocka_unit_test(a_second_version_on_trial_keeps_the_restart_policy),
         cmocka_unit_test(defaults_of_the_old_image_do_not_stay),
         cmocka_unit_test(entry_points),
         cmocka_unit_test(a_binary_on_a_volume_lasts_between_runs),

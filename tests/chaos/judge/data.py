@@ -41,9 +41,17 @@ def list_unsynced_needs(history: History) -> Violations:
             yield Violation(loss.at, "installed an upgrade before upgrade-info.json was synced", loss.path)
 
 
+def list_lost_policies(history: History) -> Violations:
+    """Yields the node's container if it signs in the end, and nothing would restart it. Only an agreed height turns that off."""
+    for fact in history.end_state.get("settings", []) if history.recovered and not history.sdk else []:
+        if fact.startswith("container node of ") and fact.endswith(": restart no"):
+            yield Violation(history.ended_at, "has left the container without its restart policy", fact)
+
+
 def check_whole(history: History) -> Violations:
     """Without process.home the agent cannot see the data. `backup abandon` is the operator's word that they are to stay as they are."""
     yield from list_unsynced_needs(history)
+    yield from list_lost_policies(history)
     for run in list_own_starts(history):
         earlier = list_earlier_runs(history, run)
         mark = run.marks["application.db"]
