@@ -110,6 +110,12 @@ static enum coord_reason end_errand(struct step *s)
     enum coord_state state = c->memory.state;
     bool known = view_pulse(s->view, c->head) != NULL;
     bool stops = c->memory.step == STEP_STOP && c->memory.errand == ERRAND_MAINTENANCE;
+    bool is_queued = c->memory.errand == ERRAND_MAINTENANCE && coord_between_turns(state);
+    if (c->memory.step != STEP_NONE && is_queued && c->policy->heeds_node) {
+        call_off(&c->memory); /* the step is of an earlier change, and continues */
+        s->dirty = true;
+        return REASON_NONE;
+    }
     if (c->memory.step != STEP_NONE && !stops)
         return REASON_BUSY;
     if (coord_between_turns(state) && known && !coord_in_set(c, s->view) &&

@@ -468,10 +468,14 @@ bool turn_signs_again(const struct step *s, struct height head)
 static void back_by_others(struct step *s)
 {
     struct coord_memory *m = &s->c->memory;
+    bool was_forced = turn_stays_down(s->c) && rules_unvoted(s->c);
     m->errand = m->errand == ERRAND_MAINTENANCE ? ERRAND_NONE : m->errand;
     step_runtime_over(s);
+    if (was_forced && m->entered.n > 0)
+        step_say(s, SAY_SETTLING, (int64_t)m->entered.n, 0);
+    else
+        step_say(s, SAY_UNPAUSED_BY_OTHERS, 0, 0);
     m->entered = s->c->head;
-    step_say(s, SAY_UNPAUSED_BY_OTHERS, 0, 0);
     step_move(s, COORD_SETTLING);
 }
 
@@ -513,8 +517,8 @@ static struct height timeout_of_return(const struct step *s)
                                                       : timeout_soon(s);
 }
 
-/* Unpauses the validator through other nodes before an upgrade, and leaves its own down. They have
- * five blocks. Then the chain comes first: the maintenance ends, so that the node can send it. */
+/* Unpauses the validator before an upgrade, and leaves its node to the operator, who might be stopping
+ * it just now. After five blocks the chain comes first: the maintenance ends, so that the node can send it. */
 static void unpause_in_maintenance(struct step *s)
 {
     if (!must_return(s))

@@ -4,8 +4,7 @@
 
 bool turn_stays_down(const struct coord *c)
 {
-    return c->policy->heeds_node && coord_in_maintenance(&c->memory) &&
-           !(c->node.known && c->node.reachable) && !c->memory.flight.refused;
+    return c->policy->heeds_node && coord_in_maintenance(&c->memory) && !c->memory.flight.refused;
 }
 
 bool turn_owes_unpause(const struct coord *c, const struct view *view)

@@ -277,6 +277,20 @@ static void nothing_is_restored_under_his_hands(void **state)
     world_story(w, "");
 }
 
+static void unpause_cancels_a_queued_pause_during_a_rollback(void **state)
+{
+    (void)state;
+    struct member_world *w = finish_turn_with_trial_open(&world);
+    w->manual = true;
+    for (int i = 0; i < 3; i++)
+        report_node_exit(w);
+    world_command(w, COMMAND_PAUSE, WORLD_WORK_MS);
+    assert_int_equal(coord_memory(&w->core)->errand, ERRAND_MAINTENANCE);
+    world_command(w, COMMAND_UNPAUSE, 0);
+    assert_int_equal(coord_memory(&w->core)->errand, ERRAND_NONE);
+    assert_int_equal(coord_memory(&w->core)->step, STEP_RESTORE);
+}
+
 /* An upgrade that installs a different version ends the trial, because the turn's backup no
  * longer fits. */
 static void an_upgrade_ends_it(void **state)
@@ -642,6 +656,7 @@ int main(void)
         TEST(it_signs_without_a_turn),
         TEST(it_is_never_elected),
         TEST(nothing_is_restored_under_his_hands),
+        TEST(unpause_cancels_a_queued_pause_during_a_rollback),
         TEST(an_upgrade_ends_it),
         TEST(the_next_turn_ends_it),
         TEST(work_by_hand_does_not_end_it),

@@ -254,6 +254,37 @@ static void no_yes_vote_starts_no_node_for_a_plan_that_comes_late(void **state)
     assert_true(coord_in_maintenance(&w->core.memory));
 }
 
+/* The operator was told that he can stop the node, and does so just after the unpause was sent. */
+static void no_yes_vote_starts_no_node_that_is_being_stopped(void **state)
+{
+    (void)state;
+    struct member_world *w = world_begin(&world, NULL);
+    world_command(w, COMMAND_PAUSE, WORLD_WORK_MS);
+    world_until(w, COORD_OFFLINE);
+    world_tell_node(w);
+    world_plan(w, 8 * WORLD_BLOCK_MS, false);
+    assert_int_equal(world_sent(w, TX_UNPAUSE), 1);
+    w->node.up = false;
+    world_tell_node(w);
+    show_blocks_of_others(w, 6);
+    assert_true(world_in_set(w, US));
+    assert_true(coord_in_maintenance(&w->core.memory));
+    assert_false(world_told(w, "run start"));
+}
+
+static void no_yes_vote_ends_a_maintenance_whose_node_signs_again(void **state)
+{
+    (void)state;
+    struct member_world *w = world_begin(&world, NULL);
+    world_command(w, COMMAND_PAUSE, WORLD_WORK_MS);
+    world_until(w, COORD_OFFLINE);
+    world_tell_node(w);
+    world_plan(w, 20 * WORLD_BLOCK_MS, false);
+    world_until(w, COORD_DONE);
+    assert_int_equal(world_sent(w, TX_UNPAUSE), 1);
+    assert_false(world_told(w, "although this agent did not request it"));
+}
+
 static void no_yes_vote_ends_a_second_pause_in_the_same_maintenance(void **state)
 {
     (void)state;
@@ -475,6 +506,8 @@ int main(void)
         cmocka_unit_test_teardown(no_yes_vote_and_the_node_down_for_long, end),
         cmocka_unit_test_teardown(no_yes_vote_and_all_of_us_down, end),
         cmocka_unit_test_teardown(no_yes_vote_starts_no_node_in_maintenance, end),
+        cmocka_unit_test_teardown(no_yes_vote_starts_no_node_that_is_being_stopped, end),
+        cmocka_unit_test_teardown(no_yes_vote_ends_a_maintenance_whose_node_signs_again, end),
         cmocka_unit_test_teardown(no_yes_vote_ends_a_maintenance_if_no_other_node_helps, end),
         cmocka_unit_test_teardown(no_yes_vote_ends_a_second_pause_in_the_same_maintenance, end),
         cmocka_unit_test_teardown(no_yes_vote_starts_no_node_for_a_plan_that_comes_late, end),
