@@ -60,8 +60,7 @@ static int64_t find_database_mtime(const char *path)
     return folder > log ? folder : log;
 }
 
-/* Returns when any database in HOME/data or db_dir last changed, in nanoseconds; 0 if that is unknown. */
-static int64_t find_data_mtime(const char *home)
+int64_t node_progress_find_last_write_ns(const char *home)
 {
     char path[PLACE_MAX];
     if (!home)
@@ -100,7 +99,7 @@ bool node_progress_is_active(struct node_progress *progress, int pid, const char
     if (!first && passed_ms < LOOK_MS)
         return progress->is_active;
     uint64_t ticks = pid > 0 ? sum_session_ticks(pid) : read_lock_holder_ticks(home);
-    int64_t written = find_data_mtime(home);
+    int64_t written = node_progress_find_last_write_ns(home);
     int64_t used_ms = (int64_t)(ticks - progress->ticks) * 1000 / sysconf(_SC_CLK_TCK);
     progress->is_active = first || written != progress->written_ns ||
                           (ticks > progress->ticks && used_ms * SHARE > passed_ms);

@@ -18,6 +18,9 @@ struct node_progress {
  * NULL. It samples every few seconds, however often it is called, and assumes progress until it has two samples. */
 bool node_progress_is_active(struct node_progress *progress, int pid, const char *home);
 
+/* Returns when any database in HOME/data or db_dir last changed, in Unix time; 0 if that is unknown. */
+int64_t node_progress_find_last_write_ns(const char *home);
+
 /* Finds the node by the lock of one of its databases, which /proc/locks shows to every user. Returns its pid, or 0 if none is held. */
 int node_progress_find_lock_holder(const char *home);
 

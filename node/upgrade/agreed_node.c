@@ -19,6 +19,7 @@
 #define REFUSALS_MAX 3     /* the RPC opens a moment before the application has all its queries */
 #define GONE_MS 3000       /* in which a node that runs answers */
 #define JUST_NOW_MS 10000
+#define NS_PER_MS 1000000
 #define UNSEEN_MS 30000 /* of silence, by which a halt that left any trace has been found */
 
 /* --- the query Config --- */
@@ -239,12 +240,24 @@ static bool has_height_come(const struct agent *agent)
            node_height_estimate_head(agent) >= record->plan.height;
 }
 
-/* Returns whether the plan's height could not have come since the node's last block, even at twice the pace. */
+/* Returns the time after which the node has taken no block: that of its last write, or else now. Files
+ * that seem older than its latest block do not show its writes. */
+static struct instant find_end_of_run(const struct agent *agent)
+{
+    int64_t written_ms = node_progress_find_last_write_ns(place_home(agent->settings)) / NS_PER_MS;
+    const struct instant now = upgrade_now(agent);
+    if (written_ms <= agent->sight.stored_ms)
+        return now;
+    return (struct instant){written_ms + now.ms - agent_now().ms}; /* on the same clock */
+}
+
+/* Returns whether the plan's height could not have come between the node's last block and the end of
+ * its run, even at twice the pace. */
 static bool is_height_out_of_reach(const struct agent *agent)
 {
     const struct node_sight *node = &agent->sight;
     return node->stored > 0 &&
-           node->stored + node_height_bound_missed_blocks(agent, upgrade_now(agent)) <
+           node->stored + node_height_bound_missed_blocks(agent, find_end_of_run(agent)) <
                agent->upgrade->agreed->record.plan.height;
 }
 
@@ -266,8 +279,9 @@ bool agreed_has_exited_silently(const struct agent *agent)
         !record->has_exited)
         return false;
     bool is_unknown = (!agent_is_ready(agent) || agent->sight.is_catching_up) &&
-                      !agent->node.facts.has_logged_failure && !is_height_out_of_reach(agent);
-    return (is_unknown || has_height_come(agent)) && agreed_is_halt_unlogged(agent);
+                      !agent->node.facts.has_logged_failure;
+    return (is_unknown || has_height_come(agent)) && agreed_is_halt_unlogged(agent) &&
+           !is_height_out_of_reach(agent);
 }
 
 /* Returns whether the node can have come to its halt, and the agent has no log that would show it. */
@@ -275,7 +289,7 @@ static bool can_halt_be_unseen(const struct agent *agent)
 {
     const struct agreed *agreed = agent->upgrade->agreed;
     return has_loaded_plan(&agreed->record) && !node_log_is_available(&agreed->watch.log) &&
-           has_height_come(agent);
+           has_height_come(agent) && !is_height_out_of_reach(agent);
 }
 
 bool agreed_might_have_halted(const struct agent *agent)

@@ -261,6 +261,34 @@ static void after_a_silent_exit_only_a_restart_starts_the_node(void **state)
     assert_false(facts.is_at_halt_height);
 }
 
+/* Returns whether the gate keeps the node down after it has written its data last so long after its
+ * last answer. That was an hour ago, 300 blocks below the height, which the chain has passed since. */
+static bool is_held_after_exit(int64_t written_after_s)
+{
+    struct start_facts facts = {.is_at_halt_height = false};
+    const struct timeval written = {.tv_sec = agent->sight.stored_ms / 1000 + written_after_s};
+    assert_int_equal(utimes("home/data/blockstore.db", (struct timeval[2]){written, written}), 0);
+    record->has_exited = false;
+    agreed_add_start_facts(agent, &facts);
+    return facts.is_at_halt_height;
+}
+
+static void a_node_that_has_crashed_long_before_the_height_can_start(void **state)
+{
+    (void)state;
+    write_file("home/config/config.toml", "log_level = \"error\"\n");
+    assert_int_equal(mkdir("home/data/blockstore.db", 0700), 0);
+    arm_node();
+    answer_with(HEIGHT - 300);
+    agent->sight.stored_ms = agent_now().ms - 3600000;
+    world.head = HEIGHT + 300;
+    world.health = RUNTIME_DOWN;
+    world.has_exited = true;
+    assert_false(is_held_after_exit(5));
+    assert_true(is_held_after_exit(3000));
+    assert_true(is_held_after_exit(-5)); /* its files do not show its writes */
+}
+
 static void a_node_in_sync_cannot(void **state)
 {
     (void)state;
@@ -375,6 +403,7 @@ int main(void)
         WITH_AGENT(a_container_that_has_crashed_unseen_is_restarted),
         WITH_AGENT(a_node_that_catches_up_can_halt_between_two_answers),
         WITH_AGENT(a_node_in_sync_cannot),
+        WITH_AGENT(a_node_that_has_crashed_long_before_the_height_can_start),
         WITH_AGENT(after_a_silent_exit_only_a_restart_starts_the_node),
         WITH_AGENT(a_silent_exit_is_recorded_as_soon_as_it_is_shown),
         WITH_AGENT(a_line_from_before_an_answer_is_no_halt),
