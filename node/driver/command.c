@@ -44,7 +44,7 @@ struct command {
     struct node_progress progress; /* of that node, at an upgrade's height */
     bool expects_node; /* since an installation or a start, until command.health succeeds */
     bool was_running;  /* a process held the databases before this step's start */
-    bool owes_start;   /* command.stop has run, and command.start has not since */
+    bool owes_start;   /* the latest command has changed the version, and can have started it */
     int64_t held_ms;   /* when the node was started, or last seen on its databases */
     bool hurried;      /* nobody waits for this step's end */
     bool stopped;      /* by the step before: there is nothing left to stop */
@@ -199,7 +199,7 @@ static void run(struct command *command, enum setting setting, runtime_run_done 
 {
     command->doing = DOING_COMMAND;
     command->expects_node = setting != SETTING_COMMAND_STOP;
-    command->owes_start = setting != SETTING_COMMAND_START;
+    command->owes_start = setting == SETTING_COMMAND_REINIT || setting == SETTING_COMMAND_RESTORE;
     if (outdates_node(command, setting))
         command->outdated_pid = find_node_pid(command);
     runtime_run(command->runtime, setting, command->job, done, command);
@@ -234,8 +234,8 @@ static void start(struct command *command)
         forget_job(command);
 }
 
-/* Leaves out a repeated command.start if the node holds its databases. After a stop or a reboot of the
- * host it runs all the same, as it can have more to start than the node. */
+/* Leaves out command.start if a node holds the databases, as someone might run that in a terminal. After an
+ * installation or a reboot of the host it runs all the same, as it can have more to start than the node. */
 static void start_unless_running(struct command *command)
 {
     bool has_booted = command->health == RUNTIME_UNKNOWN &&

@@ -509,15 +509,18 @@ static void restore_then_continue(struct rollback *rollback)
 /* --- steps --- */
 
 /* Returns whether the node must be stopped before files are copied or restored. A restore always stops it if the home is known, so that
- * the signing state is checked between the stop and the start. */
+ * the signing state is checked between the stop and the start. Commands do not tell that a boot has started the node since its stop,
+ * but its databases do. A boot that was the installation itself leaves nothing to copy. */
 static bool has_to_stop_first(const struct rollback *rollback)
 {
     enum runtime_health health = runtime_health(rollback->runtime);
     bool runs = health == RUNTIME_UP || health == RUNTIME_STARTING;
     if (rollback->job->step == STEP_RESTORE)
         return get_home(rollback) != NULL;
-    return runs && !rollback->driver->runs_commands &&
-           (must_restore(rollback) || must_back_up(rollback));
+    if (rollback->driver->runs_commands)
+        runs = get_home(rollback) && node_progress_has_locked_databases(get_home(rollback)) &&
+               !settings_bool(rollback->config->settings, SETTING_COMMAND_REBOOTS_HOST);
+    return runs && (must_restore(rollback) || must_back_up(rollback));
 }
 
 void rollback_step(struct rollback *rollback, void *driver, const struct runtime_job *job)
