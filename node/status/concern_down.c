@@ -254,7 +254,8 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct advi
             .remedy = remedy_advise_log(agent->settings).remedy};
     else if (*trouble)
         *advice = advise_on_exited_node(agent, trouble);
-    else if (can_runtime_see_node(agent) && !out && !is_unanswered_for_long(agent))
+    else if (agent->alarm.is_loading ||
+             (can_runtime_see_node(agent) && !out && !is_unanswered_for_long(agent)))
         *advice = advise_on_hanging_node(agent);
     else
         *advice = advise_on_unreachable_node(agent, out);
