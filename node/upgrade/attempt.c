@@ -12,11 +12,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "node/base/file.h"
+#include "node/base/json_value.h"
 #include "node/base/node_options.h"
 #include "node/base/disk.h"
 #include "node/backup/backup.h"
@@ -24,6 +26,7 @@
 #include "node/backup/tree.h"
 #include "proto/base/encoding.h"
 #include "proto/base/input.h"
+#include "proto/base/json_file.h"
 #include "node/base/marked.h"
 #include "node/backup/swap.h"
 
@@ -310,6 +313,24 @@ bool attempt_read_signing_state(const char *home, const char *plan, int *attempt
     *attempt = read_attempt_number(plan, data);
     return read_signing_state(data, own) ||
            fault_set(fault, "%.200s/" STATE " cannot be read", data);
+}
+
+/* The bytes that are signed for a vote or a proposal end with the chain id. */
+bool attempt_has_signed_on(const char *home, const char *chain_id)
+{
+    static const char *const names[] = {STATE, HELD};
+    char path[COSMOVISOR_PATH_MAX], error[INPUT_ERROR_MAX], ending[HEX_TEXT(CHAIN_ID_MAX)];
+    bool has_signed = false;
+    hex_encode((const uint8_t *)chain_id, strlen(chain_id), ending);
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        snprintf(path, sizeof path, "%s/data/%s", home, names[i]);
+        json_t *state = json_file_read(path, SMALL, error);
+        const char *bytes = in_text(state, "signbytes");
+        has_signed |= strlen(bytes) > strlen(ending) &&
+                      strcasecmp(bytes + strlen(bytes) - strlen(ending), ending) == 0;
+        json_decref(state);
+    }
+    return has_signed;
 }
 
 /* --- checks before the halt --- */

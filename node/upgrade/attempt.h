@@ -83,6 +83,9 @@ MUST_CHECK bool attempt_install(const struct attempt *attempt, struct fault *fau
 MUST_CHECK bool attempt_read_signing_state(const char *home, const char *plan, int *attempt,
                                            struct ladder_signed *own, struct fault *fault);
 
+/* Returns whether what the node's key has signed last is of this chain. */
+bool attempt_has_signed_on(const char *home, const char *chain_id);
+
 /* Renames priv_validator_state.json of the stopped node, so that nothing can start the node (A4).
  * It can be repeated. */
 MUST_CHECK bool attempt_hide_signing_state(const char *home, struct fault *fault);

@@ -278,7 +278,8 @@ static bool fetch_genesis_from_others(const struct attempt_work *work, const cha
     const struct settings *settings = work->attempt->settings;
     const struct fault why = *work->fault;
     bool good = false;
-    (void)fault_set(work->fault, "chain.others has no node that could provide the new genesis");
+    (void)fault_set(work->fault, "chain.others has no node that could provide the new genesis: "
+                                 "add one, and restart the agent");
     struct session *session = settings_given(settings, SETTING_CHAIN_OTHERS)
                                   ? session_open_any("upgrade step", settings, work->fault)
                                   : NULL;

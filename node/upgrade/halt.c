@@ -47,15 +47,27 @@ static void keep_stalled_records(struct halt *halt, const struct ladder_effects 
         roll_keep(&halt->voters.roll, attempt, halt->voters.self);
 }
 
+/* Begins the new version's era once its attempt is final. That comes before the journal has it,
+ * because an agent that finds the upgrade over there resumes its turns. */
+static void enter_era_if_final(struct halt *halt)
+{
+    const struct ladder_memory *m = &halt->core.memory;
+    if (!m->over || !halt_get_attempt(halt).new_program)
+        return;
+    requests_enter_era(&halt->agent->owner.requests, (uint64_t)(m->plan.time.ms / 1000));
+    agent_save_record(halt->agent);
+}
+
 /* Writes the state machine's memory, the validator set and its irrevocable gossip records to the
- * journal and syncs it, after recording a finished attempt in the history. On failure it sets
- * halt->broken and returns false. */
+ * journal and syncs it, after recording a finished attempt in the history and in the era. On failure
+ * it sets halt->broken and returns false. */
 static bool persist_state(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     const struct ladder_memory before = halt->kept.memory;
     voters_save(halt);
     verdict_record_attempt(halt, &before);
+    enter_era_if_final(halt);
     halt->kept.memory = halt->core.memory;
     halt->kept.charter = agent->charter.id;
     journal_append_upgrade(agent->journal, &halt->kept);
@@ -294,8 +306,8 @@ static void remember_binary_source(struct halt *halt)
              from->form == RESOURCE_SOURCES ? from->version : "");
 }
 
-/* Resets the stored state for a newly scheduled plan: its name and chain id, no confirmation, and
- * nothing installed. */
+/* Resets the stored state for a newly scheduled plan: its name and chain id, no confirmation,
+ * nothing installed, and no exit of the node that could be its halt. */
 static void remember_new_plan(struct halt *halt, const struct query_plan *plan,
                               enum ladder_kind kind)
 {
@@ -305,6 +317,7 @@ static void remember_new_plan(struct halt *halt, const struct query_plan *plan,
              kind == LADDER_FORK_ID ? plan->new_chain_id : halt->agent->self.chain_id);
     kept->go = false;
     kept->placed = 0;
+    halt->agent->upgrade->node.falls = 0;
 }
 
 /* Converts the chain's plan into the form that the state machine takes. */
@@ -434,7 +447,7 @@ static bool have_all_seen_final_block(const struct halt *halt)
 }
 
 /* Restarts the agent once the upgrade can no longer be rolled back and the others have had time to
- * hear that. First it saves a new chain id in agent.json, the new era, and the closed mempool in config.toml. */
+ * hear that. First it saves a new chain id in agent.json, and the closed mempool in config.toml. */
 static void finish_if_final(struct halt *halt)
 {
     struct agent *agent = halt->agent;
@@ -451,10 +464,6 @@ static void finish_if_final(struct halt *halt)
         agent_wait_for(agent, "%s", fault.text);
         return;
     }
-    if (halt_get_attempt(halt).new_program)
-        requests_enter_era(&agent->owner.requests,
-                           (uint64_t)(halt->core.memory.plan.time.ms / 1000));
-    agent_save_record(agent);
     (void)!runtime_forget_way_back(agent->runtime, NULL);
     reopen_save_closed_mempool(halt);
     agent_request_restart(agent);

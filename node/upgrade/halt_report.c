@@ -72,15 +72,21 @@ struct halt_power halt_sum_power(const struct halt *halt)
     return count;
 }
 
-/* Returns the power of the validators that have said that they cannot leave an attempt. */
-static int64_t sum_power_without_return(const struct halt *halt)
+/* Returns whether the voter has said that it cannot leave an attempt. */
+static bool has_remote_signer(const struct halt *halt, uint32_t who)
 {
     struct statement statement;
+    if (who == halt->voters.self)
+        return halt->remote;
+    return read_voter_statement(halt, who, &statement) && (statement.missing & STATEMENT_NO_RETURN);
+}
+
+/* Returns the power of those voters, counting only the ones that have come at least as far as `least`. */
+static int64_t sum_power_without_return(const struct halt *halt, enum roll_word least)
+{
     int64_t power = 0;
     for (uint32_t i = 0; i < halt->voters.roll.count; i++)
-        if (i == halt->voters.self ? halt->remote
-                                   : read_voter_statement(halt, i, &statement) &&
-                                         (statement.missing & STATEMENT_NO_RETURN))
+        if (get_voter_record(halt, i).word >= least && has_remote_signer(halt, i))
             power += halt->voters.voices[i].power;
     return power;
 }
@@ -301,6 +307,25 @@ static const char *describe_ladder_state(enum ladder_state state)
     return words[state];
 }
 
+/* Writes a warning if the agents could not return from a failed upgrade, or only just. Once enough
+ * hosts are ready for it to begin, the others no longer count. */
+static void describe_return(const struct halt *halt, const struct halt_power *count, char *text,
+                            size_t size)
+{
+    bool can_begin = count->ready >= count->needed;
+    int64_t bound = sum_power_without_return(halt, can_begin ? ROLL_READY : ROLL_SILENT);
+    int64_t able = (can_begin ? count->ready : count->heard) - bound;
+    if (bound > 0 && able < count->needed)
+        snprintf(text, size,
+                 "if the upgrade fails, the agents cannot bring the network back: validators with "
+                 "%" PRId64 " voting power have a remote signer, and must return by hand",
+                 bound);
+    else if (able == count->needed && count->total > 1)
+        snprintf(text, size,
+                 "if the upgrade fails, the agents can bring the network back, but only if all of "
+                 "them are running");
+}
+
 void halt_describe(const struct halt *halt, char *text, size_t size)
 {
     const struct ladder_memory *m = &halt->core.memory;
@@ -310,18 +335,10 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
     const char *why = *describe_missing_needs(halt) ? describe_missing_needs(halt)
                                                     : ready_get_text(halt->program->ready);
     const char *fell = m->ends > 0 ? halt->agent->node.failure : "";
-    int64_t bound = halt_is_planned(halt) ? sum_power_without_return(halt) : 0;
     if (find_wait(halt, &wait))
         ladder_sentence(&wait.say, waiting, sizeof waiting);
-    else if (bound > 0 && count.heard - bound < count.needed)
-        snprintf(waiting, sizeof waiting,
-                 "if the upgrade fails, the agents cannot bring the network back: validators with "
-                 "%" PRId64 " voting power have a remote signer, and must return by hand",
-                 bound);
-    else if (halt_is_planned(halt) && count.heard - bound == count.needed && count.total > 1)
-        snprintf(
-            waiting, sizeof waiting,
-            "if the upgrade fails, the agents can bring the network back, but only if all of them are running");
+    else if (halt_is_planned(halt))
+        describe_return(halt, &count, waiting, sizeof waiting);
     if (halt->voters.roll.count > 1 && !agent_is_follower(halt->agent))
         snprintf(network, sizeof network,
                  "; of %" PRId64 " voting power %" PRId64 " is ready, %" PRId64 " is needed",
@@ -391,7 +408,7 @@ static json_t *build_power_json(const struct halt *halt)
                      (json_int_t)count.heard, "ready", (json_int_t)count.ready, "halted",
                      (json_int_t)count.halted, "genesis", (json_int_t)count.genesis, "launched",
                      (json_int_t)count.launched, "enrolled", (json_int_t)count.enrolled,
-                     "remote_signers", (json_int_t)sum_power_without_return(halt));
+                     "remote_signers", (json_int_t)sum_power_without_return(halt, ROLL_SILENT));
 }
 
 /* Returns the JSON keys about the current attempt: its heights, genesis, voting power, and who is

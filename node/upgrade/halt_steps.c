@@ -121,8 +121,9 @@ static bool add_binary_arguments(const struct halt *halt, const char *before, st
     return true;
 }
 
-/* Returns whether the attempt's data are made again, as a different binary is about to get them after
- * `upgrade retry`. Votes that the network might still need exist only in these data, and keep them. */
+/* Returns whether the attempt's data are made again before a binary gets them, since an earlier one or a
+ * snapshot can have changed them. Votes that the network might still need exist only in these data,
+ * and keep them. Under a new id any height could be such a vote, so the signature has to name it. */
 static bool needs_fresh_data(const struct halt *halt, const char *plan)
 {
     const struct ladder_rung *attempt = &halt->work.wish.node.rung;
@@ -133,7 +134,8 @@ static bool needs_fresh_data(const struct halt *halt, const char *plan)
     return (halt->core.memory.over &&
             halt->core.memory.seen.n < attempt->first.n + halt->policy.trial) ||
            (attempt_read_signing_state(halt->home, plan, &made_for, &own, NULL) &&
-            own.height.n < attempt->first.n);
+            (own.height.n < attempt->first.n ||
+             (attempt->new_id && !attempt_has_signed_on(halt->home, halt->kept.chain_id))));
 }
 
 /* Builds the command line of `stagger upgrade step`. */

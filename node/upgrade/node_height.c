@@ -267,7 +267,7 @@ struct height node_height_find_reached(const struct agent *agent)
 {
     const struct halt *halt = &agent->upgrade->halt;
     if (!halt_is_planned(halt) || upgrade_now(agent).ms < halt->core.memory.plan.time.ms ||
-        agent->upgrade->node.falls > 0)
+        node_height_keeps_exiting(agent))
         return HEIGHT_NONE;
     uint64_t shown = agent->guard.progress.height, signed_to = place_signed_height(halt->home);
     return height_at(shown > signed_to ? shown : signed_to);

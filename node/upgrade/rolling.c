@@ -69,13 +69,16 @@ static bool has_missed_halt(struct agent *agent)
     return rolling->fallen;
 }
 
-/* Forgets a halt that the node seemed to have missed, once it has passed it. */
-static void forget_passed_halt(struct agent *agent)
+/* Forgets a plan that the node has left behind: one from before the present era, whose version would
+ * be a downgrade, or a halt that it only seemed to have missed. */
+static void forget_passed_plan(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     const struct query_plan *plan = plan_find_latest(agent);
-    if (plan_is_past(agent, plan) && era_has_node_entered(agent) &&
-        rolling->stage != ROLLING_ASKED && strcmp(rolling->name, plan->name) == 0) {
+    bool has_era_ended = *rolling->name && agent->owner.requests.era > (uint64_t)rolling->time_s;
+    bool is_halt_passed = plan_is_past(agent, plan) && era_has_node_entered(agent) &&
+                          rolling->stage != ROLLING_ASKED && strcmp(rolling->name, plan->name) == 0;
+    if (has_era_ended || is_halt_passed) {
         rolling->name[0] = '\0';
         save_rolling_state(agent);
     }
@@ -83,7 +86,7 @@ static void forget_passed_halt(struct agent *agent)
 
 void rolling_detect_missed_halt(struct agent *agent)
 {
-    forget_passed_halt(agent);
+    forget_passed_plan(agent);
     snprintf(agent->node.missed, sizeof agent->node.missed, "%s",
              has_missed_halt(agent) ? plan_find_latest(agent)->name : "");
     upgrade_update_halted(agent);

@@ -61,11 +61,14 @@ void upgrade_on_gossip(struct agent *agent, bool first)
 
 /* --- the operator's commands --- */
 
-/* Saves the operator's `stagger upgrade go`, and lets the upgrade continue. */
+/* Saves the operator's `stagger upgrade go`, and lets the upgrade continue. One with a halt comes
+ * before an earlier one that is still to be installed in a turn, as it does in the status. */
 static bool confirm_upgrade(struct agent *agent, struct fault *fault)
 {
     const struct upgrade *upgrade = agent->upgrade;
-    bool rolls = rolling_is_pending(agent);
+    bool does_halt_ask =
+        halt_is_active(&upgrade->halt) && upgrade->halt.asks && !*agent->node.missed;
+    bool rolls = rolling_is_pending(agent) && !does_halt_ask;
     if (!confirmed_save_plan(agent, fault) ||
         !(rolls ? rolling_confirm(agent, fault) : halt_confirm(&agent->upgrade->halt, fault)))
         return false;

@@ -123,6 +123,35 @@ static void go_for_halting_upgrade_needs_journal(void **state)
     assert_false(agent->found.upgrade.go);
 }
 
+static void go_confirms_a_halt_before_an_earlier_rolling_upgrade(void **state)
+{
+    (void)state;
+    struct halt *halt = &agent->upgrade->halt;
+    snprintf(agent->found.notes[NOTE_PLAN], JOURNAL_NOTE_MAX, "seen 1600000000 v1");
+    rolling_restore_state(agent);
+    halt->on = halt->begun = halt->asks = true;
+    halt->core.memory.state = LADDER_READY;
+    halt->core.memory.plan.time = NOW;
+    json_decref(upgrade_command(agent, "go"));
+    assert_true(halt->kept.go);
+    assert_int_equal(agent->upgrade->rolling.stage, ROLLING_SEEN);
+    json_decref(upgrade_command(agent, "go"));
+    assert_int_equal(agent->upgrade->rolling.stage, ROLLING_GO);
+}
+
+static void a_rolling_upgrade_ends_with_its_era(void **state)
+{
+    (void)state;
+    snprintf(agent->found.notes[NOTE_PLAN], JOURNAL_NOTE_MAX, "go 1600000000 v1");
+    rolling_restore_state(agent);
+    requests_enter_era(&agent->owner.requests, 1600000000); /* of a halt that it has missed */
+    rolling_detect_missed_halt(agent);
+    assert_true(rolling_is_pending(agent));
+    requests_enter_era(&agent->owner.requests, 1700000000);
+    rolling_detect_missed_halt(agent);
+    assert_false(rolling_is_pending(agent));
+}
+
 static void halt_waits_for_go_during_a_maintenance(void **state)
 {
     (void)state;
@@ -297,6 +326,38 @@ static struct ladder_memory *enter_upgrade_state(enum ladder_state state, uint64
     return &halt->core.memory;
 }
 
+static void the_era_begins_as_soon_as_the_new_version_is_final(void **state)
+{
+    (void)state;
+    struct halt *halt = &agent->upgrade->halt;
+    struct ladder_event event = {.kind = LADDER_BLOCK, .block.height = {100 + LADDER_TRIAL}};
+    enter_upgrade_state(LADDER_ENROLLED, 101)->plan.time = NOW;
+    assert_true(settings_read_flag(settings, SETTING_AGENT_DIR, "/nonexistent", NULL));
+    halt->event(halt, event);
+    assert_int_equal(agent->owner.requests.era, 0);
+    event.block.height.n++;
+    halt->event(halt, event);
+    assert_int_equal(agent->owner.requests.era, NOW.ms / 1000);
+}
+
+/* Of four validators, this one has a remote signer. */
+static void only_ready_hosts_can_bring_the_network_back(void **state)
+{
+    (void)state;
+    struct halt *halt = &agent->upgrade->halt;
+    char text[UPGRADE_TEXT_MAX];
+    set_voters(4);
+    halt->remote = true;
+    halt->core.memory.state = LADDER_READY;
+    for (uint32_t i = 1; i < 4; i++)
+        halt->voters.voices[i].record.word = ROLL_READY;
+    halt_describe(halt, text, sizeof text);
+    assert_non_null(strstr(text, "can bring the network back, but only if all"));
+    halt->voters.voices[3].record.word = ROLL_PREPARING;
+    halt_describe(halt, text, sizeof text);
+    assert_non_null(strstr(text, "cannot bring the network back"));
+}
+
 static void commands_are_refused_before_launch(void **state)
 {
     (void)state;
@@ -439,6 +500,14 @@ int main(void)
         cmocka_unit_test_setup_teardown(go_for_rolling_upgrade_needs_journal, set_up_agent,
                                         tear_down_agent),
         cmocka_unit_test_setup_teardown(go_for_halting_upgrade_needs_journal, set_up_agent,
+                                        tear_down_agent),
+        cmocka_unit_test_setup_teardown(go_confirms_a_halt_before_an_earlier_rolling_upgrade,
+                                        set_up_agent, tear_down_agent),
+        cmocka_unit_test_setup_teardown(a_rolling_upgrade_ends_with_its_era, set_up_agent,
+                                        tear_down_agent),
+        cmocka_unit_test_setup_teardown(the_era_begins_as_soon_as_the_new_version_is_final,
+                                        set_up_agent, tear_down_agent),
+        cmocka_unit_test_setup_teardown(only_ready_hosts_can_bring_the_network_back, set_up_agent,
                                         tear_down_agent),
         cmocka_unit_test_setup_teardown(outcome_is_recorded_once_disk_works, set_up_agent,
                                         tear_down_agent),
