@@ -85,6 +85,7 @@ class Network:
         self.height = int(json.loads((FOLDER / "node/0/data/priv_validator_state.json").read_text())["height"])
         self.software = chain.software
         self.upgrade_height = 0
+        self.has_voted_plan = False  # otherwise that height is only agreed
         self.sdk = ""  # the part of the node's version that selects what it does at its halt-height
         self.upgrade_halt_s = 0.0  # for which the chain halts at an agreed height
         self.migration_s = 0.0  # for which the other nodes migrate at an upgrade's height, without answering
@@ -188,7 +189,7 @@ class Network:
         height = self.height + blocks
         if self.halts or not await self.send_as_trustee(1, "submit-upgrade", "--height", str(height)):
             return False
-        self.upgrade_height = height  # the approval can take effect even if its command is killed or gives up
+        self.upgrade_height, self.has_voted_plan = height, True  # the approval can take effect even if its command is killed or gives up
         self.recorder.note(Event.UPGRADE_PLANNED, f"for block {height}")
         await self.send_as_trustee(2, "approve-upgrade")
         return True

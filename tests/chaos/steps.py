@@ -235,8 +235,9 @@ async def prepare_upgrade(host: Host, version: Version) -> bool:
 
 async def upgrade_chain(host: Host, version: Drawn, blocks: int, prepared: bool) -> None:
     """UPGRADE.md, "The new version". If the agent does not switch at a height, the operator changes the binary himself then."""
-    if host.network.upgrade_height or not await asyncio.shield(host.processes.start_task(host.network.plan_upgrade(blocks))) or not prepared:
-        return
+    async with host.planning:
+        if host.network.upgrade_height or not await asyncio.shield(host.processes.start_task(host.network.plan_upgrade(blocks))) or not prepared:
+            return
     new = host.create_version(version, for_upgrade=True)
     if host.history.switches_at_height:
         if await prepare_upgrade(host, new):
@@ -307,19 +308,23 @@ async def insist_on_maintenance(host: Host, seconds: float) -> None:
 
 async def agree_on_height(host: Host, version: Drawn, blocks: int, prepared: bool, halt_s: float) -> None:
     """Without a halt the chain continues at once, so every block after the height is there to be executed."""
-    host.network.upgrade_height, host.network.upgrade_halt_s = host.network.height + blocks, halt_s
-    host.recorder.note(Event.UPGRADE_PLANNED, f"for block {host.network.upgrade_height}, without a plan on the chain")
-    option = offer_version(host, host.create_version(version, for_upgrade=True)) if prepared else ""
-    await insist(host, f"stagger upgrade prepare --name {UPGRADE_NAME} --height {host.network.upgrade_height} {option}".strip())
+    async with host.planning:
+        if host.network.has_voted_plan:
+            return
+        host.network.upgrade_height, host.network.upgrade_halt_s = host.network.height + blocks, halt_s
+        host.recorder.note(Event.UPGRADE_PLANNED, f"for block {host.network.upgrade_height}, without a plan on the chain")
+        option = offer_version(host, host.create_version(version, for_upgrade=True)) if prepared else ""
+        await insist(host, f"stagger upgrade prepare --name {UPGRADE_NAME} --height {host.network.upgrade_height} {option}".strip())
 
 
 async def change_agreed_height(host: Host, blocks: int) -> None:
     """Moves the height by so many blocks, or with 0 cancels it, unless that would be at the last moment."""
     network = host.network
-    if network.height + 3 >= network.upgrade_height + min(blocks, 0):
-        return
-    network.upgrade_height = blocks and network.upgrade_height + blocks
-    await insist(host, f"stagger upgrade prepare --name {UPGRADE_NAME} --height {network.upgrade_height}" if blocks else "stagger upgrade cancel")
+    async with host.planning:
+        if network.height + 3 >= network.upgrade_height + min(blocks, 0):
+            return
+        network.upgrade_height = blocks and network.upgrade_height + blocks
+        await insist(host, f"stagger upgrade prepare --name {UPGRADE_NAME} --height {network.upgrade_height}" if blocks else "stagger upgrade cancel")
 
 
 async def jail_validator(host: Host) -> None:

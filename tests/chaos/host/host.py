@@ -81,6 +81,7 @@ class Host:
         self.agent = Agent(processes, recorder, in_terminal=drawn["output"] == "terminal")
         self.is_up = True
         self.hands = asyncio.Lock()  # the operator does one piece of manual work at a time
+        self.planning = asyncio.Lock()  # and announces one height at a time
         self.running_commands: list[Process] = []
         self.snapshots = 0
         self.members: list[Member] = []

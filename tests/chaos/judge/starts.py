@@ -1,8 +1,9 @@
 """Judges when stagger starts the node: `one-signer`, `state-rises` and `held-down`."""
-from ..history import MISSING_STATE, Actor, Event, History, SigningState
+from ..history import FOREVER, MISSING_STATE, Actor, Event, History, SigningState
 from .facts import Violation, Violations, list_own_starts, measure_absence
 from .spare import list_second_signers
 
+DUE_S = 20  # from a plan's time until KIRA has halted
 NOTICED_S = 60  # within which an agent has looked at the RPC and at the signing state
 
 
@@ -42,7 +43,7 @@ def check_state_rises(history: History) -> Violations:
 
 def check_held_down(history: History) -> Violations:
     """A maintenance lasts until a command that ends it is typed, or the boot that `--until-boot` waits for. A node that someone else
-    has started since is no longer stopped. One that is the only way to unpause a validator without a YES vote has to run."""
+    has started since is no longer stopped, and `upgrade go` lends it to an upgrade that is due. One that is the only way to unpause a validator without a YES vote has to run."""
     for stopped_at in (at for at, event in history.events if event == Event.NODE_STOPPED_FOR_MAINTENANCE):
         pause = [command for command in history.find_commands(0, stopped_at, "pause") if command.status == 0][-1]
         start = next((run for run in history.runs if run.at > stopped_at), None)
@@ -51,6 +52,9 @@ def check_held_down(history: History) -> Violations:
         ended = history.find_commands(pause.at, start.at, "unpause", "cancel", "forget", "tx unpause", "reboot --cancel") or any(
             "--end-maintenance" in command.line for command in history.find_commands(pause.at, start.at, "reboot"))
         if not history.has_other_rpcs and any(pause.at <= at <= start.at and "unpausing at once" in text for at, _, text in history.lines):
+            continue
+        due_at = max((at for at, event in history.events if event == Event.UPGRADE_HEIGHT_REACHED and at < start.at), default=FOREVER) - DUE_S
+        if history.chain == "kira" and history.find_commands(max(pause.at, due_at), start.at, "upgrade go", "upgrade retry"):
             continue
         booted_at = max((at for at, event in history.events if event == Event.HOST_BOOTED and at < pause.at), default=0)
         until_boot = any("--until-boot" in command.line for command in history.find_commands(booted_at, stopped_at, "pause"))

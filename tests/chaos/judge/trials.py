@@ -1,5 +1,6 @@
 """Judges the verdicts on new versions: `never-jailed` and `good-stays`."""
 from collections.abc import Iterator
+from dataclasses import replace
 from itertools import pairwise
 
 from ..history import Actor, Command, Event, History, Run
@@ -44,15 +45,23 @@ def is_return_hindered(history: History, change: Change, until: float) -> bool:
 
 def list_sentries_left_behind(history: History) -> Violations:
     """No jail limits the trial of a sentry's version, but one that never works has to be given up all the same. A halt of the chain
-    suspends the trial, and a new start of the host or the node can begin its wait again."""
+    suspends the trial, and a new start of the host or the node can begin its wait again. One that spins looks just like a migration in
+    memory, which may take any time."""
     for change in list_changes(history) if history.chain == "sentry" else []:
         since, version = change.began_at, change.first.version
         until = min(since + RETURN_S, find_event(history, Event.ENDING_BEGAN))
         hindered = is_return_hindered(history, change, until) or history.find_commands(since, until, "reboot") or \
             history.count_events(since, until, Event.CHAIN_HALTED, Event.HOST_CRASHED)
         has_returned = any(since < run.at <= until and run.version != version for run in history.runs)
-        if not version.works and not hindered and until - since > 0.75 * RETURN_S and can_return(history, change) and not has_returned:
+        is_seen_failing = not version.works and version.behaviour != "spins"
+        if is_seen_failing and not hindered and until - since > 0.75 * RETURN_S and can_return(history, change) and not has_returned:
             yield Violation(until, f"kept a sentry on a version that {describe_behaviour(version.behaviour)}", version.name)
+
+
+def is_end_of_halt_unseen(history: History, change: Change) -> bool:
+    """Returns whether the version was installed during a halt, and no RPC has answered since. It is not given up while no one is seen ahead."""
+    is_halted = history.count_events(0, change.began_at, Event.CHAIN_HALTED) > history.count_events(0, change.began_at, Event.CHAIN_CONTINUED)
+    return is_halted and not history.has_other_rpcs and change.first.version.behaviour == "spins"
 
 
 def check_never_jailed(history: History) -> Violations:
@@ -63,7 +72,8 @@ def check_never_jailed(history: History) -> Violations:
         if not before.in_set or jailed.in_set or not change or count_missed(history, before.at) <= FORGIVEN_BLOCKS:
             continue
         since, until = change.began_at, jailed.at
-        hindered = is_return_hindered(history, change, until) or history.count_events(since, until, Event.JAILED_ON_PURPOSE)
+        hindered = is_return_hindered(history, change, until) or history.count_events(since, until, Event.JAILED_ON_PURPOSE) or \
+            is_end_of_halt_unseen(history, change)
         requests = [command for command in history.find_commands(0, until, "reboot") if command.target == change.first.version.name]
         later_requests = [command for command in history.find_commands(since, until, "reboot") if command.target]
         if hindered or any("--no-budget" in command.line for command in requests + later_requests) or not requests:
@@ -82,7 +92,12 @@ def returned_in_time(history: History, change: Change, jailed_at: float) -> bool
 
 def may_have_used_budget(history: History, change: Change, until: float) -> bool:
     """The agent estimates blocks by the clock if it cannot see them, and can count a little differently. KIRA's inactivation counts as
-    jail, so a validator that was not paused for the change has a budget there too."""
+    jail, so a validator that was not paused for the change has a budget there too. A version that replaces a bad one on trial gets
+    only what that has left."""
+    earlier = next((one for one in list_changes(history) if one.first.version == change.previous.version), None)
+    if earlier and not earlier.first.version.works:
+        entered_at = max([earlier.began_at, *(block.at + BLOCK_S for block in history.find_blocks(earlier.began_at, until) if not block.in_set)])
+        change = replace(change, began_at=min(entered_at, change.began_at))
     stays_in_set = history.chain == "kira" and all(block.in_set for block in history.find_blocks(change.began_at, until))
     if not (history.chain == "cosmos" or stays_in_set) or not history.find_blocks(0, change.began_at)[-1].in_set:
         return False

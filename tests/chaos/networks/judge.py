@@ -7,6 +7,7 @@ from ..judge import INVARIANTS
 from ..judge.facts import Violation, Violations
 from .history import HostRecord, NetworkHistory
 from .judge_hosts import (
+    check_ended_plans,
     check_eras,
     check_group,
     check_halt_data,
@@ -27,8 +28,8 @@ BEFORE_HALT = ("state-rises", "whole", "same-era", "good-stays", "never-jailed")
 NOT_IN_NETWORKS = ("group-keeps", "halts-at-height", "recovers")
 HOST_CHECKS: tuple[tuple[str, Callable[[NetworkHistory, HostRecord], Violations]], ...] = (
     ("state-rises", check_signing_states), ("state-rises", check_restored_states), ("one-signer", check_votes), ("whole", check_whole_homes),
-    ("nothing-lost", check_halt_data), ("same-era", check_eras), ("runs-installed", check_verdicts), ("requests-end", check_unpauses_end),
-    ("ok-is-recent", check_stillness), ("group-keeps", check_group))
+    ("nothing-lost", check_halt_data), ("same-era", check_eras), ("same-era", check_ended_plans), ("runs-installed", check_verdicts),
+    ("requests-end", check_unpauses_end), ("ok-is-recent", check_stillness), ("group-keeps", check_group))
 NETWORK_CHECKS: dict[str, Callable[[NetworkHistory], Violations]] = {"one-chain": check_one_chain, "network-returns": check_network_returns}
 
 

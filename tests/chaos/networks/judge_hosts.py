@@ -1,5 +1,5 @@
 """Judges one host across KIRA's halts, and next to the other members of its group."""
-from itertools import pairwise
+from itertools import combinations, pairwise
 
 from ..history import FOREVER, MISSING_STATE, Actor, Event, Mark, SigningState, is_whole
 from ..judge.facts import Violation, Violations
@@ -133,6 +133,16 @@ def check_eras(history: NetworkHistory, host: HostRecord) -> Violations:
         if eras and era not in eras:
             side = "before a halt on data from after it" if era < max(eras) else "after a halt on data from before it"
             yield Violation(run.at, f"started a version from {side}", run.version.name)
+
+
+def check_ended_plans(history: NetworkHistory, host: HostRecord) -> Violations:
+    """Once a host has followed a halt, it neither installs an earlier rolling upgrade nor asks its operator to."""
+    for earlier, later in combinations(history.upgrades, 2):
+        has_followed = later.has_passed and later.kind in HALTING_KINDS and any(run.version.software == later.software for run in host.history.runs)
+        for status in host.history.statuses if has_followed else []:
+            shown = status.answer.get("upgrade") or {}
+            if status.at > later.final_at and shown.get("kind") == "rolling" and shown.get("name") == earlier.software:
+                yield Violation(status.at, "waits to install an upgrade from before a halt", earlier.software)
 
 
 def check_verdicts(history: NetworkHistory, host: HostRecord) -> Violations:

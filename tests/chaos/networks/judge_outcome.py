@@ -60,6 +60,12 @@ def has_followed(history: NetworkHistory, host: HostRecord) -> bool:
     return is_on_chain and (not blocks or any(block.signed or not block.in_set for block in blocks))
 
 
+def lacks_source_of_genesis(host: HostRecord, upgrade: Upgrade) -> bool:
+    """Returns whether the host's data end before the halt, and its configuration names no node that could give it the others' genesis."""
+    last_block = max(run.last_block for run in host.history.runs if run.chain == upgrade.chain)
+    return upgrade.kind != "switch" and not host.history.has_other_rpcs and last_block + 1 < upgrade.last_height
+
+
 def describe_status(host: HostRecord, at: float) -> str:
     return f"host {host.number}: " + next(str(status.answer["headline"]) for status in reversed(host.history.statuses) if status.at <= at)
 
@@ -82,6 +88,7 @@ def check_network_returns(history: NetworkHistory) -> Violations:
         for host in counted if upgrade is history.upgrades[-1] else []:
             is_patched = any(not run.version.works and run.version.name != upgrade.software for run in host.history.runs)
             was_hit_late = host.history.count_events(at - 2 * MOVING_S, at, Event.HOST_BOOTED, Event.LINK_JOINED, Event.NODE_KILLED)
-            is_excused = is_patched or was_hit_late or host.history.count_events(upgrade.planned_at, at, Event.DISK_FULL)
+            is_excused = is_patched or was_hit_late or host.history.count_events(upgrade.planned_at, at, Event.DISK_FULL) or \
+                lacks_source_of_genesis(host, upgrade)
             if not has_followed(history, host) and not is_excused and (has_sentry or not host.is_hidden):
                 yield Violation(at, f"a {'validator' if host.is_validator else 'sentry'} does not follow the network", describe_status(host, at))

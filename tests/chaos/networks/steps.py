@@ -161,9 +161,10 @@ async def let_spare_sign(host: NetworkHost, seconds: float) -> None:
     if SPARE_HOME.exists() or not host.is_validator or host.drawn["signer"] != "local" or not peer.chain or not host.nodes.list_running():
         return
     chain, software = peer.chain, host.nodes.list_running()[0].version.software
+    SPARE_HOME.mkdir()  # at once, since there is one spare for all hosts
     host.processes.start_task(host.crash_and_boot(90))
     await asyncio.sleep(3)
-    shutil.copytree(peer.home, SPARE_HOME, symlinks=True)
+    shutil.copytree(peer.home, SPARE_HOME, symlinks=True, dirs_exist_ok=True)
     settings = SPARE_HOME / "config/config.toml"
     settings.write_text(settings.read_text().replace(f":{BASE_PORT + host.number}", f":{BASE_PORT + SPARE_NUMBER}"))
     shift = Shift(now(), FOREVER)

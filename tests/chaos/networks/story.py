@@ -148,6 +148,14 @@ def draw_mixed_return_story(seed: int) -> Story:
     return Story({"chain": "kira, 4 validators", "without_agent": "1"}, [plan("rolling", 0, "good", "exits early"), plan("fork", 60, "exits early", "")])
 
 
+def draw_overtaken_plan_story(seed: int) -> Story:
+    """One host is on hold during a rolling upgrade, so it has not installed that when a switch follows."""
+    plan = {"do": "upgrade the network", "seconds": 60, "bad_build": "", "version": {"behaviour": "good"}}
+    steps = [{"do": "type", "command": "hold", "twice": False, "wait": 0}, plan | {"kind": "rolling", "wait": 30}, plan | {"kind": "switch", "wait": 90}]
+    return Story({"chain": "kira, 4 validators", "confirmation": "before the halt"},
+                 [step | {"after": "the beginning", "host": seed % 4} for step in steps])
+
+
 def draw_network_story(seed: int) -> Story:
     chance, plot = random.Random(f"{seed} network"), find_plot(seed)
     steps: list[dict[str, Any]] = []
