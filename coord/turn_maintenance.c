@@ -14,7 +14,9 @@ bool turn_owes_unpause(const struct coord *c, const struct view *view)
     bool has_head = view_pulse(view, c->head) != NULL;
     bool is_entering = coord_was_unpaused(&c->memory) &&
                        (!has_head || c->head.n <= c->memory.entered.n + LEAVE_BLOCKS);
-    return !is_entering && !is_out_otherwise && !(has_head && coord_in_set(c, view));
+    /* A node on older data shows the set from before the pause. */
+    bool is_in_set = has_head && c->head.n > c->memory.pause.n && coord_in_set(c, view);
+    return !is_entering && !is_out_otherwise && !is_in_set;
 }
 
 struct instant turn_find_unpause_deadline(const struct coord *c, const struct view *view)

@@ -315,13 +315,14 @@ bool attempt_read_signing_state(const char *home, const char *plan, int *attempt
            fault_set(fault, "%.200s/" STATE " cannot be read", data);
 }
 
-/* The bytes that are signed for a vote or a proposal end with the chain id. */
+/* The bytes that are signed for a vote or a proposal end with the chain id, after its length. */
 bool attempt_has_signed_on(const char *home, const char *chain_id)
 {
     static const char *const names[] = {STATE, HELD};
-    char path[COSMOVISOR_PATH_MAX], error[INPUT_ERROR_MAX], ending[HEX_TEXT(CHAIN_ID_MAX)];
+    char path[COSMOVISOR_PATH_MAX], error[INPUT_ERROR_MAX], ending[HEX_TEXT(1 + CHAIN_ID_MAX)];
     bool has_signed = false;
-    hex_encode((const uint8_t *)chain_id, strlen(chain_id), ending);
+    snprintf(ending, sizeof ending, "%02zx", strlen(chain_id));
+    hex_encode((const uint8_t *)chain_id, strlen(chain_id), ending + 2);
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         snprintf(path, sizeof path, "%s/data/%s", home, names[i]);
         json_t *state = json_file_read(path, SMALL, error);

@@ -341,6 +341,9 @@ void rolling_prepare(struct agent *agent);
 void rolling_request_if_due(struct agent *agent);
 /* Returns whether a rolling upgrade is still to be installed on this node. */
 bool rolling_is_pending(const struct agent *agent);
+/* Returns whether a later plan with a halt is active. The status, and what is known of the next
+ * binary, are then about that one. */
+bool rolling_is_overtaken(const struct agent *agent);
 /* Returns whether the pending rolling upgrade needs a binary that next_binary.c must prepare. */
 bool rolling_needs_binary(const struct agent *agent);
 /* Returns whether the upgrade can be installed now. `needs` receives what is missing, or "". */

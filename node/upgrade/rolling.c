@@ -92,6 +92,11 @@ void rolling_detect_missed_halt(struct agent *agent)
     upgrade_update_halted(agent);
 }
 
+bool rolling_is_overtaken(const struct agent *agent)
+{
+    return halt_is_active(&agent->upgrade->halt) && !*agent->node.missed;
+}
+
 /* Saves a new plan that this node installs in a turn: a rolling one, or one whose halt it has
  * missed. Forgets a pending plan that the chain has dropped before its time; one that disappears
  * later has taken effect, and stays. */
@@ -111,7 +116,7 @@ static void follow_rolling_plan(struct agent *agent)
         plan = plan_find_latest(agent);
     bool same =
         plan && strcmp(rolling->name, plan->name) == 0 && rolling->time_s == plan->upgrade_time_s;
-    if (plan)
+    if (plan && !rolling_is_overtaken(agent))
         next_binary_read_plan(agent, plan);
     if (plan && agent->upgrade->program.unneeded && !upgrade_services_have_work(agent, plan))
         return; /* it is all the operator's to change */
@@ -153,6 +158,10 @@ bool rolling_is_ready(const struct agent *agent, const char **needs)
     bool there =
         !rolling_needs_binary(agent) || ready_get_state(agent->upgrade->program.ready) == READY_OK;
     bool installs = fetched ? !*program->trouble && *program->source.url : driver->starts;
+    if (driver->takes_image && rolling_is_overtaken(agent)) {
+        *needs = "a later upgrade is planned: install this one's image with `stagger reboot --to`";
+        return false;
+    }
     if (*beside)
         *needs = beside;
     else if (!there)

@@ -66,9 +66,7 @@ void upgrade_on_gossip(struct agent *agent, bool first)
 static bool confirm_upgrade(struct agent *agent, struct fault *fault)
 {
     const struct upgrade *upgrade = agent->upgrade;
-    bool does_halt_ask =
-        halt_is_active(&upgrade->halt) && upgrade->halt.asks && !*agent->node.missed;
-    bool rolls = rolling_is_pending(agent) && !does_halt_ask;
+    bool rolls = rolling_is_pending(agent) && !(rolling_is_overtaken(agent) && upgrade->halt.asks);
     if (!confirmed_save_plan(agent, fault) ||
         !(rolls ? rolling_confirm(agent, fault) : halt_confirm(&agent->upgrade->halt, fault)))
         return false;

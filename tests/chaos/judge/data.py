@@ -42,8 +42,9 @@ def list_unsynced_needs(history: History) -> Violations:
 
 
 def list_lost_policies(history: History) -> Violations:
-    """Yields the node's container if it signs in the end, and nothing would restart it. Only an agreed height turns that off."""
-    for fact in history.end_state.get("settings", []) if history.recovered and not history.sdk else []:
+    """Yields the node's container if it signs in the end, and nothing would restart it. Only an agreed height turns that off, while it lasts."""
+    is_armed = history.sdk and history.statuses[-1].answer.get("upgrade")
+    for fact in history.end_state.get("settings", []) if history.recovered and not is_armed else []:
         if fact.startswith("container node of ") and fact.endswith(": restart no"):
             yield Violation(history.ended_at, "has left the container without its restart policy", fact)
 

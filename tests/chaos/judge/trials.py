@@ -59,7 +59,7 @@ def list_sentries_left_behind(history: History) -> Violations:
 
 
 def is_end_of_halt_unseen(history: History, change: Change) -> bool:
-    """Returns whether the version was installed during a halt, and no RPC has answered since. It is not given up while no one is seen ahead."""
+    """Returns whether the version was installed during a halt, never opens its RPC, and the agent has no other. It is not given up while no one is seen ahead."""
     is_halted = history.count_events(0, change.began_at, Event.CHAIN_HALTED) > history.count_events(0, change.began_at, Event.CHAIN_CONTINUED)
     return is_halted and not history.has_other_rpcs and change.first.version.behaviour == "spins"
 
@@ -92,8 +92,8 @@ def returned_in_time(history: History, change: Change, jailed_at: float) -> bool
 
 def may_have_used_budget(history: History, change: Change, until: float) -> bool:
     """The agent estimates blocks by the clock if it cannot see them, and can count a little differently. KIRA's inactivation counts as
-    jail, so a validator that was not paused for the change has a budget there too. A version that replaces a bad one on trial gets
-    only what that has left."""
+    jail, so a validator that was not paused for the change has a budget there too. A version that replaces a bad one, which cannot
+    have passed its trial, gets only what that has left."""
     earlier = next((one for one in list_changes(history) if one.first.version == change.previous.version), None)
     if earlier and not earlier.first.version.works:
         entered_at = max([earlier.began_at, *(block.at + BLOCK_S for block in history.find_blocks(earlier.began_at, until) if not block.in_set)])

@@ -62,8 +62,8 @@ def has_followed(history: NetworkHistory, host: HostRecord) -> bool:
 
 def lacks_source_of_genesis(host: HostRecord, upgrade: Upgrade) -> bool:
     """Returns whether the host's data end before the halt, and its configuration names no node that could give it the others' genesis."""
-    last_block = max(run.last_block for run in host.history.runs if run.chain == upgrade.chain)
-    return upgrade.kind != "switch" and not host.history.has_other_rpcs and last_block + 1 < upgrade.last_height
+    last_block = max((run.last_block for run in host.history.runs if run.chain == upgrade.chain), default=0)
+    return upgrade.kind != "switch" and not host.history.has_other_rpcs and 0 < last_block < upgrade.last_height - 1
 
 
 def describe_status(host: HostRecord, at: float) -> str:
