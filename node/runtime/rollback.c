@@ -518,7 +518,8 @@ static bool has_to_stop_first(const struct rollback *rollback)
     if (rollback->job->step == STEP_RESTORE)
         return get_home(rollback) != NULL;
     if (rollback->driver->runs_commands)
-        runs = get_home(rollback) && node_progress_has_locked_databases(get_home(rollback)) &&
+        runs = health != RUNTIME_DOWN && get_home(rollback) &&
+               node_progress_has_locked_databases(get_home(rollback)) &&
                !settings_bool(rollback->config->settings, SETTING_COMMAND_REBOOTS_HOST);
     return runs && (must_restore(rollback) || must_back_up(rollback));
 }

@@ -121,6 +121,18 @@ class Commands(unittest.TestCase):
                     self.assertIn(said, tool.ask("step start", "ended", "progress it is not started"))
                     self.assertEqual(world.called(), ["stop", "reinit", *(["start"] if before == "start" else [])])
 
+    def test_a_node_that_a_boot_has_started_is_stopped_before_the_installation(self):
+        """The agent from before the boot has made the step `stop`."""
+        with World() as world:
+            (world.home / "data/state.db").mkdir(parents=True)
+            world.agent.chmod(0o700)
+            tool = world.commands(f"--process-home={world.home}", "--process-backups=0")
+            tool.ask("aim v2", "aimed")
+            with open(world.home / "data/state.db/LOCK", "w", encoding="ascii") as lock:
+                fcntl.flock(lock, fcntl.LOCK_EX)
+                self.assertIn("ended reinit ok", tool.step("reinit"))
+            self.assertEqual(world.called(), ["stop", "reinit"])
+
     def test_a_program_that_holds_the_databases_only_delays_the_start(self):
         """Without an installation it is a stranger. After one it is taken for the node, until it exits."""
         for steps, said in ((["stop"], "progress it is not started"), (["stop", "reinit"], "changed starting")):
