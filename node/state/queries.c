@@ -87,6 +87,12 @@ bool agent_turn_cannot_start(const struct agent *agent)
            m->attempts > 0;
 }
 
+bool agent_node_is_between_starts(const struct agent *agent)
+{
+    enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_UNKNOWN;
+    return health == RUNTIME_STARTING || (health == RUNTIME_DOWN && agent_turn_cannot_start(agent));
+}
+
 bool agent_is_idle(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;

@@ -58,10 +58,9 @@ static enum height_node classify_node(struct agent *agent, bool ours)
 {
     if (ours && agent->upgrade->at_height.is_supervised)
         return supervised_classify_node(agent, sight_is_fresh(agent));
-    enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_UNKNOWN;
-    bool up = health == RUNTIME_UP && sight_is_fresh(agent);
-    if (ours &&
-        (health == RUNTIME_STARTING || (health == RUNTIME_DOWN && agent_turn_cannot_start(agent))))
+    bool up =
+        agent->runtime && runtime_health(agent->runtime) == RUNTIME_UP && sight_is_fresh(agent);
+    if (ours && agent_node_is_between_starts(agent))
         return HEIGHT_NODE_ENDS;
     return ours && up ? HEIGHT_NODE_ANSWERS : HEIGHT_NODE_UNKNOWN;
 }

@@ -281,7 +281,7 @@ static void start_without_chain(struct halt *halt)
     bool sees = agent->turn.started && !agent->follow.blind;
     bool is_halt_out_of_sight = m->state == LADDER_HALTED && agent->follow.blind;
     if (halt->begun || !halt->voters.noted || !due || sees || !agent->runtime ||
-        (runtime_health(agent->runtime) != RUNTIME_STARTING && !is_halt_out_of_sight) ||
+        (!agent_node_is_between_starts(agent) && !is_halt_out_of_sight) ||
         zclock_mono() - agent->follow.unheard_ms < ALONE_MS)
         return;
     agent_say(agent, LEVEL_UNUSUAL,

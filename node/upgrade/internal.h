@@ -141,7 +141,8 @@ void node_height_schedule_poll(struct agent *agent);
 void node_height_record_exit(struct agent *agent);
 /* Returns whether the node's latest answer shows that it has halted for a plan with this time. */
 bool node_height_shows_halt(const struct agent *agent, struct instant time);
-/* Returns whether the node has exited repeatedly since the plan became due. */
+/* Returns whether the node has exited repeatedly since the plan became due, or does so in a turn. A
+ * version that fails its trial is rolled back first. */
 bool node_height_keeps_exiting(const struct agent *agent);
 
 /* --- verdict.c --- */

@@ -2,6 +2,7 @@
  * executed (state/sight.h). */
 #include <string.h>
 
+#include "node/guard/guard.h"
 #include "node/rpc/reply.h"
 #include "node/home/places.h"
 #include "node/upgrade/internal.h"
@@ -163,7 +164,10 @@ bool node_height_shows_halt(const struct agent *agent, struct instant time)
 
 bool node_height_keeps_exiting(const struct agent *agent)
 {
-    return agent->upgrade->node.falls >= FALLS_MIN;
+    bool exits_in_turn = agent_turn_cannot_start(agent) &&
+                         agent->core.memory.attempts >= FALLS_MIN &&
+                         !guard_is_new_version_silent(agent);
+    return agent->upgrade->node.falls >= FALLS_MIN || exits_in_turn;
 }
 
 /* Tells the state machine where the chain has halted if the node keeps exiting, from blocks read
@@ -226,7 +230,7 @@ static void on_poll_due(void *owner)
                choose_poll_interval(&agent->upgrade->halt) <= CALM_MS;
     if (halt_is_launched(&agent->upgrade->halt))
         sight_request_stored(agent);
-    else if (due && agent->runtime && runtime_health(agent->runtime) == RUNTIME_STARTING)
+    else if (due && agent_node_is_between_starts(agent))
         report_halt_of_exiting_node(&agent->upgrade->halt);
     else if (due)
         sight_request(agent);

@@ -64,8 +64,8 @@ static bool has_missed_halt(struct agent *agent)
     if (node_height_shows_halt(agent, chain_upgrade_time(plan)) &&
         agent->sight.stored + 1 < view_head(agent_view(agent)).n)
         return true;
-    rolling->fallen = runtime_health(agent->runtime) == RUNTIME_STARTING &&
-                      node_height_keeps_exiting(agent) && !era_has_running_version(agent);
+    rolling->fallen = agent_node_is_between_starts(agent) && node_height_keeps_exiting(agent) &&
+                      !era_has_running_version(agent);
     return rolling->fallen;
 }
 

@@ -1,7 +1,7 @@
 """Judges one host across KIRA's halts, and next to the other members of its group."""
 from itertools import combinations, pairwise
 
-from ..history import FOREVER, MISSING_STATE, Actor, Event, Mark, SigningState, is_whole
+from ..history import FOREVER, MISSING_STATE, Actor, Event, Mark, Run, SigningState, is_whole
 from ..judge.facts import Violation, Violations
 from ..judge.starts import find_watched_state
 from .history import HALTING_KINDS, HostRecord, NetworkHistory, Start, Upgrade
@@ -169,11 +169,16 @@ def check_unpauses_end(history: NetworkHistory, host: HostRecord) -> Violations:
             yield Violation(at, "`unpause` after a halt waits for the old version to catch up", upgrade.software)
 
 
+def has_advanced(run: Run) -> bool:
+    return all(run.last_block > mark.height for mark in run.marks.values() if mark)
+
+
 def check_stillness(_: NetworkHistory, host: HostRecord) -> Violations:
-    """A halt is a named reason, but it has a deadline. A start of the node is progress."""
+    """A halt is a named reason, but it has a deadline. A stop or start of the node is progress, unless it exits without a new block."""
     for status in host.history.statuses:
         last_at = max(status.agent_started_at, *(block.at for block in host.history.find_blocks(0, status.at)[-1:]),
-                      *(run.at for run in host.history.runs if run.at <= status.at and run.by == Actor.STAGGER and not run.panic))
+                      *(run.at for run in host.history.runs if run.at <= status.at and run.by == Actor.STAGGER and (not run.panic or has_advanced(run))),
+                      *(run.asked_to_stop_at for run in host.history.runs if run.asked_to_stop_at <= status.at))
         if status.at - last_at > STILL_S and all(concern["level"] == "info" for concern in status.answer["concerns"]):
             yield Violation(status.at, "OK while nothing has moved for seven minutes", status.answer["headline"])
 

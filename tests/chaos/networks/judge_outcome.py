@@ -66,6 +66,12 @@ def lacks_source_of_genesis(host: HostRecord, upgrade: Upgrade) -> bool:
     return upgrade.kind != "switch" and not host.history.has_other_rpcs and 0 < last_block < upgrade.last_height - 1
 
 
+def is_back_with_help(history: NetworkHistory, voters: list[HostRecord]) -> bool:
+    """Returns whether a node has failed on a full disk, and the chain makes blocks again since its operator has typed what status shows."""
+    has_failed = any(run.failed_at < history.ending_began_at < run.ended_at for host in voters for run in host.history.runs)
+    return has_failed and history.ended_at - history.chains[history.present_chain].last_block_at < MOVING_S
+
+
 def describe_status(host: HostRecord, at: float) -> str:
     return f"host {host.number}: " + next(str(status.answer["headline"]) for status in reversed(host.history.statuses) if status.at <= at)
 
@@ -79,6 +85,8 @@ def check_network_returns(history: NetworkHistory) -> Violations:
         has_sentry = any(not host.is_validator for host in counted)
         voters = [host for host in counted if host.address in upgrade.members and (has_sentry or not host.is_hidden)]
         if 3 * len(voters) <= 2 * history.validators or not (BEHAVIOURS[upgrade.behaviour].works or was_return_promised(voters, upgrade)):
+            return
+        if upgrade.final_at == FOREVER and is_back_with_help(history, voters):
             return
         if upgrade.final_at == FOREVER:
             stuck = next((host for host in voters if not host.history.recovered), voters[0])
