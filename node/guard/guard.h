@@ -112,8 +112,8 @@ struct signing_facts guard_gather_signing_facts(struct agent *agent);
 /* Replaces the node's lower signing state by the agent's copy. */
 MUST_CHECK bool guard_restore_signing_state(struct agent *agent, struct fault *fault);
 
-/* Gives a node that is no validator and has never signed a blank signing state, if it has none.
- * It would exit at its start otherwise. */
+/* Gives a blank signing state to a node without one, if it has a remote signer, or is no validator
+ * and has never signed. It would exit at its start otherwise. */
 void guard_create_blank_signing_state(struct agent *agent);
 
 /* Discards the agent's copy of the signing state. If the node's file is still that copy, the file

@@ -365,16 +365,19 @@ bool guard_restore_signing_state(struct agent *agent, struct fault *fault)
 void guard_create_blank_signing_state(struct agent *agent)
 {
     const struct guard_signing *s = &agent->guard.signing;
+    const char *home = place_home(agent->settings);
+    char path[PLACE_MAX];
     struct fault fault;
-    if (!agent_is_follower(agent) || !s->path || disk_allows(s->path, F_OK) || errno != ENOENT)
+    if (!home || !runtime_driver(agent->settings)->starts)
         return;
-    if (s->copy.content)
-        return;
-    if (signing_state_write(s->path, NULL, &fault))
+    bool is_unused = place_signs_remotely(home) || (agent_is_follower(agent) && !s->copy.content);
+    place_signed(home, path);
+    if (is_unused && !disk_allows(path, F_OK) && errno == ENOENT &&
+        signing_state_write(path, NULL, &fault))
         agent_say(
             agent, LEVEL_INFO,
-            "%.200s was missing, as after a snapshot: this node has never signed, and gets a blank one",
-            s->path);
+            "%.200s was missing, as after a snapshot: this node signs nothing itself, and gets a blank one",
+            path);
 }
 
 bool guard_reset_signing_state(struct agent *agent, struct fault *fault)
