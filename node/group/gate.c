@@ -33,9 +33,12 @@ static bool is_validator_mute(const struct agent *agent)
     bool is_asked = agent->group->wanted.ms == 0 || agent->turn.asked_ms > alarm->evidence.made_ms;
     if (agent->guard.signing.needs_restart || (alarm->answer == ALARM_RINGS && is_asked))
         return true;
-    return agent_is_ready(agent) && agent_in_set(agent) &&
-           guard_judge_chain(agent) == VERDICT_CHAIN_MOVES &&
-           !coord_is_missed(&agent->core, agent_view(agent));
+    /* The core judges at its own block. The view can be ahead, with the validator back in the set. */
+    const struct view *view = agent_view(agent);
+    const struct coord *core = &agent->core;
+    return agent_is_ready(agent) && view_pulse(view, core->head) &&
+           view_in_set(view, core->self, height_after(core->head, 1)) &&
+           guard_judge_chain(agent) == VERDICT_CHAIN_MOVES && !coord_is_missed(core, view);
 }
 
 /* A request from before an upgrade's halt is no part of it: on all nodes at once, a pause would
