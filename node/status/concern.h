@@ -24,7 +24,8 @@
 #include "proto/base/input.h"
 
 #define CONCERNS_PAST 6
-#define CONCERN_BEHIND_BLOCKS 10 /* a node that lags by fewer is only slow */
+#define CONCERN_ELSEWHERE "elsewhere" /* what the concern about a second signer is about */
+#define CONCERN_BEHIND_BLOCKS 10      /* a node that lags by fewer is only slow */
 
 /* Returns all present concerns, worst first; at equal urgency the validator's come before the
  * upgrade's, and those before the network's. The caller frees the list. */

@@ -62,6 +62,6 @@ void concerns_report_key_elsewhere(const struct agent *agent, struct concerns *a
     const struct advice advice = status_advise_on_key(agent);
     concern_set_remedy(agent,
                        concern_add(all, MESSAGE_NODE, is_planned ? MESSAGE_INFO : MESSAGE_CRITICAL,
-                                   "elsewhere", 0, "%s", advice.text),
+                                   CONCERN_ELSEWHERE, 0, "%s", advice.text),
                        advice.remedy);
 }

@@ -86,9 +86,11 @@ void concerns_add_from_before_restart(const struct agent *agent, struct concerns
         const struct known_concern *known = &memory->now[i];
         bool is_ours = known->kind == MESSAGE_NODE || known->kind == MESSAGE_AWAY ||
                        known->kind == MESSAGE_SIGNING;
-        if (!known->is_earlier || !is_ours || known->level < MESSAGE_CRITICAL ||
-            (all->known >> known->kind & 1) || concern_has_error(all, known->kind) ||
-            agent_is_in_maintenance(agent))
+        /* Evidence of a second signer is stored, so without it the operator has ended that concern. */
+        bool is_known =
+            (all->known >> known->kind & 1) || strcmp(known->about, CONCERN_ELSEWHERE) == 0;
+        if (!known->is_earlier || !is_ours || known->level < MESSAGE_CRITICAL || is_known ||
+            concern_has_error(all, known->kind) || agent_is_in_maintenance(agent))
             continue;
         struct concern *concern = concern_add(
             all, known->kind, known->level, known->about, known->since_ms,
