@@ -1,7 +1,16 @@
 """Judges one host across KIRA's halts, and next to the other members of its group."""
 from itertools import combinations, pairwise
 
-from ..history import FOREVER, MISSING_STATE, Actor, Event, Mark, Run, SigningState, is_whole
+from ..history import (
+    FOREVER,
+    MISSING_STATE,
+    Actor,
+    Event,
+    Mark,
+    Run,
+    SigningState,
+    is_whole,
+)
 from ..judge.facts import Violation, Violations
 from ..judge.starts import find_watched_state
 from .history import HALTING_KINDS, HostRecord, NetworkHistory, Start, Upgrade
