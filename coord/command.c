@@ -110,9 +110,13 @@ static enum coord_reason end_errand(struct step *s)
     enum coord_state state = c->memory.state;
     bool known = view_pulse(s->view, c->head) != NULL;
     bool stops = c->memory.step == STEP_STOP && c->memory.errand == ERRAND_MAINTENANCE;
-    bool is_queued = c->memory.errand == ERRAND_MAINTENANCE && coord_between_turns(state);
+    bool returns = state == COORD_SYNCING || state == COORD_UNPAUSING || state == COORD_SETTLING;
+    bool is_queued =
+        c->memory.errand == ERRAND_MAINTENANCE && (coord_between_turns(state) || returns);
     if (c->memory.step != STEP_NONE && is_queued && c->policy->heeds_node) {
-        call_off(&c->memory); /* the step is of an earlier change, and continues */
+        c->memory.errand = ERRAND_NONE; /* the step is of an earlier change, and continues */
+        if (!returns)
+            command_take_later(&c->memory);
         s->dirty = true;
         return REASON_NONE;
     }
@@ -130,7 +134,6 @@ static enum coord_reason end_errand(struct step *s)
         turn_begin_return(s);
         return REASON_NONE;
     }
-    bool returns = state == COORD_SYNCING || state == COORD_UNPAUSING || state == COORD_SETTLING;
     if (c->memory.errand == ERRAND_NONE && returns)
         return REASON_NONE; /* said twice: it comes back already */
     if (c->memory.errand == ERRAND_NONE || (reboot && coord_between_turns(state)))

@@ -413,7 +413,7 @@ bool agent_node_is_wanted(const struct agent *agent);
 bool agent_is_in_maintenance(const struct agent *agent);
 /* Returns whether a turn has failed to start the node, and will try again. */
 bool agent_turn_cannot_start(const struct agent *agent);
-/* Returns whether the node is about to be started again, by its driver or by such a turn. */
+/* Returns whether the node is starting, or its driver or such a turn will start it again. */
 bool agent_node_is_between_starts(const struct agent *agent);
 /* Returns whether nothing is requested or in progress: no turn, maintenance or restart. */
 bool agent_is_idle(const struct agent *agent);
