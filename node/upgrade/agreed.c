@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/guard/guard.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/upgrade/agreed_internal.h"
@@ -94,6 +95,12 @@ static void follow_node(struct agent *agent, bool ours, bool is_starting)
 
 /* --- the supervisor --- */
 
+/* Returns whether a rollback can still bring back an earlier container, whose restarts are off. */
+static bool can_earlier_container_return(const struct agent *agent)
+{
+    return guard_has_previous_version(agent) || agent->guard.trial.record.stage == TRIAL_RETURNING;
+}
+
 /* Switches the container's restarts off while the node might halt, and on again afterwards. Returns
  * whether nothing is known to restart a node that must not be. */
 static bool keep_restart_policy(struct agent *agent)
@@ -101,7 +108,7 @@ static bool keep_restart_policy(struct agent *agent)
     struct agreed *agreed = agent->upgrade->agreed;
     const struct keeper_facts *keeper = keeper_get_facts(agreed->keeper);
     struct agreed_record next = agreed->record;
-    bool might_halt = agreed_find_wanted_height(&next) > 0 ||
+    bool might_halt = agreed_find_wanted_height(&next) > 0 || next.written > 0 ||
                       agreed_owes_restart(&next, agreed_node_get_pid(agent));
     bool fears = might_halt && agreed_fears_restarts(&next, keeper);
     if (!keeper->is_known || !keeper->can_change || agent->node.step != STEP_NONE)
@@ -112,7 +119,7 @@ static bool keep_restart_policy(struct agent *agent)
             keeper_set_policy(agreed->keeper, KEEPER_POLICY_OFF);
     } else if (*next.policy && (!might_halt || next.sdk == SDK_STAYS) && !keeper->restarts) {
         keeper_set_policy(agreed->keeper, next.policy);
-    } else if (*next.policy && keeper->restarts) {
+    } else if (*next.policy && keeper->restarts && !can_earlier_container_return(agent)) {
         next.policy[0] = '\0';
         (void)agreed_commit(agent, &next);
     }

@@ -181,6 +181,17 @@ def draw_panic_story(seed: int) -> Story:
     return Story(host, [agreement, {"do": "end the node without the agent", "panics": seed % 4 < 2, "after": "start", "wait": 420}])
 
 
+def draw_armed_patch_story(seed: int) -> Story:
+    """A container is patched while its restarts are off for an agreed height. The height is cancelled, and then the patch is undone or stays."""
+    good = {"behaviour": "good"}
+    ending = {"do": "roll back", "options": "--expected 1m --restore"} if seed % 2 else {"do": "do nothing"}
+    return Story({"chain": "dcl", "driver": "docker", "sdk": "-sdk-0.47"},
+                 [{"do": "agree on a height", "after": "time", "wait": 0, "version": good, "blocks": 600, "prepared": True, "halt_s": 0},
+                  {"do": "insist on a version", "after": "start", "wait": 420, "version": good},
+                  {"do": "change the agreed height", "after": "start", "wait": 20, "blocks": 0},
+                  ending | {"after": "start", "wait": 40}])
+
+
 def draw_sentry_story(seed: int) -> Story:
     return move_to_sentry(draw_general_story(seed))
 
@@ -284,6 +295,7 @@ SUBJECTS: dict[range, Callable[[int], Story]] = {
     range(3357, 3401): draw_rollback_story,
     range(3401, 3405): draw_panic_story,
     range(3405, 3407): draw_failed_rollback_story,
+    range(3411, 3413): draw_armed_patch_story,
 }
 
 
