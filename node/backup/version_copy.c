@@ -184,3 +184,29 @@ void version_copy_tidy(const struct cosmovisor *tree)
     if (access(path, F_OK) == 0)
         (void)!marked_remove(AT_FDCWD, path, NULL, &marked_duplicate, NULL);
 }
+
+static bool is_binary_of_version(const struct cosmovisor *tree, const char *binary,
+                                 const char *version)
+{
+    const int flags = O_RDONLY | O_NONBLOCK | O_CLOEXEC;
+    char path[COSMOVISOR_PATH_MAX];
+    if (!cosmovisor_binary(tree, version, path, NULL))
+        return false;
+    int OPENED one = open(binary, flags);
+    int OPENED other = open(path, flags);
+    return disk_same(binary, path) || (one >= 0 && other >= 0 && tree_have_same_bytes(one, other));
+}
+
+void version_find_by_binary(const struct cosmovisor *tree, const char *binary,
+                            char version[RUNTIME_TARGET_MAX])
+{
+    char upgrades[COSMOVISOR_PATH_MAX];
+    snprintf(upgrades, sizeof upgrades, "%s/cosmovisor/upgrades", tree->home);
+    DIR *LISTED list = opendir(upgrades);
+    if (!is_binary_of_version(tree, binary, NULL))
+        for (const char *folder = COSMOVISOR_GENESIS; folder; folder = disk_next(list))
+            if (cosmovisor_decode_name(folder, version) &&
+                is_binary_of_version(tree, binary, version))
+                return;
+    version[0] = '\0';
+}

@@ -21,6 +21,11 @@ extern const char *const version_left_out[];
 bool version_find_folder(const struct cosmovisor *tree, const char *version,
                          char path[COSMOVISOR_PATH_MAX]);
 
+/* Writes the version whose binary has the same bytes as the file `binary`. Writes "" if that is the
+ * current one, or none. */
+void version_find_by_binary(const struct cosmovisor *tree, const char *binary,
+                            char version[RUNTIME_TARGET_MAX]);
+
 /* Writes the path of the agent's saved copy of a version's folder. Returns false if there is no
  * copy, or it is of a different version. */
 bool version_copy_find(const struct cosmovisor *tree, const char *version,

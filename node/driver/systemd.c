@@ -20,12 +20,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/backup/version_copy.h"
 #include "node/base/disk.h"
 #include "node/base/wake.h"
 #include "node/driver/binary_command.h"
 #include "node/driver/bus_unit.h"
 #include "node/driver/exit_count.h"
 #include "node/runtime/runtime.h"
+#include "proto/base/text.h"
 
 #define LOOK_MS 5000       /* in a step */
 #define SOON_MS 20         /* signals come in groups */
@@ -61,7 +63,9 @@ struct driver {
 
     bool checking;
     char check_target[RUNTIME_TARGET_MAX];
-    char version[RUNTIME_TARGET_MAX];
+    char version[RUNTIME_TARGET_MAX]; /* to which `current` points */
+    char copied[RUNTIME_TARGET_MAX];  /* a different one, whose binary the unit starts; "": none */
+    uint64_t compared; /* fingerprint of that binary and of `version`, when it was found */
 };
 
 static void look(struct driver *d);
@@ -495,13 +499,18 @@ static bool can_switch(void *driver, struct fault *fault)
            (!cosmovisor_find(&tree, d->settings, NULL) || is_in_tree(d, &tree, fault));
 }
 
+/* Returns the version that the unit starts. In a turn, systemd.reinit can copy one into place without moving `current`. */
 static const char *version(void *driver)
 {
     struct driver *d = driver;
     struct cosmovisor tree;
     if (!cosmovisor_find(&tree, d->settings, NULL) || !cosmovisor_current(&tree, d->version, NULL))
-        d->version[0] = '\0';
-    return d->version;
+        return "";
+    uint64_t files = disk_fingerprint_file(d->unit.state.program) + text_hash(d->version);
+    if (files != d->compared)
+        version_find_by_binary(&tree, d->unit.state.program, d->copied);
+    d->compared = files;
+    return *d->copied ? d->copied : d->version;
 }
 
 static bool beside(void *driver, const char *name, struct runtime_beside *beside,

@@ -94,8 +94,7 @@ static bool folder_name(const char *version, enum spelling spelling, char out[FO
     return true;
 }
 
-/* What folder_name() wrote, back; a name that it did not write is one as it is. */
-static bool version_name(const char *folder, char out[RUNTIME_TARGET_MAX])
+bool cosmovisor_decode_name(const char *folder, char out[RUNTIME_TARGET_MAX])
 {
     size_t length = 0;
     const char *at = folder;
@@ -332,7 +331,8 @@ bool cosmovisor_current(const struct cosmovisor *tree, char version[RUNTIME_TARG
     size_t above = strlen(UPGRADES);
     if (!folder_current(tree, folder, fault))
         return false;
-    return version_name(strncmp(folder, UPGRADES, above) == 0 ? folder + above : folder, version) ||
+    return cosmovisor_decode_name(strncmp(folder, UPGRADES, above) == 0 ? folder + above : folder,
+                                  version) ||
            fault_set(fault, "%.100s/cosmovisor/current points to %.150s, which is not a name",
                      tree->home, folder);
 }

@@ -59,6 +59,9 @@ MUST_CHECK bool cosmovisor_folder(const struct cosmovisor *tree, const char *ver
 MUST_CHECK bool cosmovisor_folder_as_named(const struct cosmovisor *tree, const char *version,
                                            char out[COSMOVISOR_FOLDER_MAX]);
 
+/* Writes the version that a folder in upgrades/ has by its name. A name that is not encoded stays as it is. */
+MUST_CHECK bool cosmovisor_decode_name(const char *folder, char out[RUNTIME_TARGET_MAX]);
+
 /* What the link `current` has to hold for a version of such a name. */
 MUST_CHECK bool cosmovisor_link_text(const struct cosmovisor *tree, const char *version,
                                      char text[COSMOVISOR_PATH_MAX], struct fault *fault);

@@ -57,7 +57,7 @@ class MockUnit:
         self.process: subprocess.Popen[bytes] | None = None
         self.wanted, self.lock = False, threading.Lock()
         self.bus.start()
-        self.say("mood stuck", "state inactive dead success")
+        self.say("mood stuck", f"exec {words[0]}", "state inactive dead success")
         threading.Thread(target=self.serve, daemon=True).start()
         threading.Thread(target=self.keep, daemon=True).start()
 
@@ -113,9 +113,14 @@ class SystemdDriverMixin:
             raise Missing("$SYSTEMD_STANDIN is not set, or there is no dbus-daemon")
         current = self.tree / "cosmovisor" / "current"
         current.symlink_to(self.tree / "cosmovisor" / "genesis")
-        self.unit = MockUnit(self.dir, [str(current / "bin" / "node"), "start", "--home", str(self.tree)])
-        return ["driver = systemd", "[systemd]", "unit = node", f"bus = {self.unit.bus.address}",
+        binary, settings = self.place_binary(current / "bin" / "node")
+        self.unit = MockUnit(self.dir, [str(binary), "start", "--home", str(self.tree)])
+        return ["driver = systemd", "[systemd]", "unit = node", f"bus = {self.unit.bus.address}", *settings,
                 "[process]", f"home = {self.tree}", "name = node", "[upgrade]", "mode = auto"]
+
+    def place_binary(self, current: Path) -> tuple[Path, list[str]]:
+        """Returns the file that the unit starts, and the settings of [systemd] for it."""
+        return current, []
 
     def start(self: Any) -> None:
         super().start()  # type: ignore[misc]
