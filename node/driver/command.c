@@ -81,6 +81,7 @@ static void health_set(struct command *command, enum runtime_health health, cons
 /* --- health --- */
 
 static void health_ask(struct command *command);
+static void start(struct command *command);
 static void start_unless_running(struct command *command);
 
 /* Returns the pid of the node that holds the databases, or 0. That takes none of the commands. */
@@ -159,6 +160,9 @@ static void on_health(void *driver, bool ok, const char *text)
     command->expects_node &= !ok || stale;
     if ((command->doing == DOING_HEALTH || command->doing == DOING_LOOK) && stale) {
         health_ask(command);
+    } else if (command->doing == DOING_LOOK && ok && command->owes_start) {
+        command->was_running = true;
+        start(command);
     } else if (command->doing == DOING_LOOK && ok) {
         end(command, true, "command.health reports that it is already running");
     } else if (command->doing == DOING_LOOK) {

@@ -105,6 +105,16 @@ class Commands(unittest.TestCase):
                 self.assertIn("ended start ok started, and command.health reports", tool.step("start"))
             self.assertEqual(world.called(), ["stop", "reinit", "start"], "it can have more to start than the node")
 
+    def test_a_healthy_node_is_started_once_after_its_installation(self):
+        """A slow hook gives `health` the time to see the node that the installation has started."""
+        with World() as world:
+            tool = world.commands("--command-health=true")
+            self.assertIn("ended reinit ok", tool.step("reinit"))
+            tool.ask("supervise", "changed up")
+            self.assertIn("ended start ok", tool.step("start"))
+            self.assertIn("already running", tool.step("start"))
+            self.assertEqual(world.called(), ["reinit", "start"])
+
     def test_a_node_that_starts_between_the_steps(self):
         """A hook or a supervisor has done that. One from before the installation has the old version."""
         for before, said in (("start", "ended start ok"), ("reinit", "progress it is not started")):
