@@ -363,6 +363,16 @@ static void follow_scheduled_plan(struct halt *halt)
         halt->kept = (struct journal_upgrade){.go = false};
 }
 
+/* Checks that a new image would bring a new binary (`runs-installed`). */
+static bool check_binary_is_in_image(const struct agent *agent, struct fault *fault)
+{
+    return settings_given(agent->settings, SETTING_DOCKER_PROGRAM) ||
+           !runtime_find_volume_binary(agent->runtime).is_lasting ||
+           fault_set(fault,
+                     "a new image would change nothing, as the container starts its binary "
+                     "from a volume: make it start the image's, and name that in docker.program");
+}
+
 /* Checks every HOME_MS before the halt that the node's data can be replaced (attempt_fits()), and
  * that the old binary can be run, whose export becomes the genesis. Sets halt->hindrance to the
  * obstacle or "", and halt->remote if the node has a remote signer. */
@@ -379,7 +389,8 @@ static void check_node_home(struct halt *halt)
     bool fits =
         *halt->home ? attempt_fits(halt->home, &fault) : fault_set(&fault, "%s", HALT_NO_HOME_TEXT);
     if (fits && agent->runtime)
-        fits = runtime_beside(agent->runtime, runtime_version(agent->runtime), &old, &fault);
+        fits = runtime_beside(agent->runtime, runtime_version(agent->runtime), &old, &fault) &&
+               check_binary_is_in_image(agent, &fault);
     if (!fits && strcmp(fault.text, halt->hindrance) != 0)
         agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s: %.280s", halt->kept.name, fault.text);
     text_fit(halt->hindrance, sizeof halt->hindrance, "%s", fits ? "" : fault.text);

@@ -13,11 +13,22 @@
 
 #define LISTED_MAX 100
 
+/* Returns what this agent tells the others. It is ready only for as long as its home and the new binary are. */
+static struct roll_record get_own_record(const struct halt *halt)
+{
+    struct roll_record record = ladder_record(&halt->core);
+    enum ready_state program = ready_get_state(halt->program->ready);
+    if (record.word == ROLL_READY &&
+        (*halt->hindrance || program == READY_ABSENT || program == READY_UNFIT))
+        record.word = ROLL_PREPARING;
+    return record;
+}
+
 /* Returns what the voter has reported about the upgrade. This validator's own record comes from the
  * state machine, because gossip might be off. */
 static struct roll_record get_voter_record(const struct halt *halt, uint32_t who)
 {
-    return who == halt->voters.self ? ladder_record(&halt->core) : halt->voters.voices[who].record;
+    return who == halt->voters.self ? get_own_record(halt) : halt->voters.voices[who].record;
 }
 
 /* Reads what another voter says about this plan in gossip. Returns false if it says nothing. */
@@ -237,6 +248,7 @@ static struct statement build_own_statement(const struct halt *halt)
     missing |= (*program->source.checksum ? 0U : STATEMENT_UNVERIFIED) |
                (program->undecided ? STATEMENT_UNDECIDED : 0U) |
                (halt->remote ? STATEMENT_NO_RETURN : 0U);
+    statement.words.word = get_own_record(halt).word;
     if (statement.words.word == ROLL_PREPARING || statement.words.word == ROLL_READY)
         statement.missing = (uint8_t)missing;
     if (digest && halt->core.memory.attempt == 0)
@@ -334,6 +346,7 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
     struct ladder_wait wait = {.question.ask = ROLL_HEARD};
     const char *why = *describe_missing_needs(halt) ? describe_missing_needs(halt)
                                                     : ready_get_text(halt->program->ready);
+    bool is_ready = get_own_record(halt).word == ROLL_READY;
     const char *fell = m->ends > 0 ? halt->agent->node.failure : "";
     if (find_wait(halt, &wait))
         ladder_sentence(&wait.say, waiting, sizeof waiting);
@@ -349,8 +362,9 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
                  halt_get_attempt(halt).first.n + halt->policy.trial);
     if (halt_is_planned(halt))
         snprintf(text, size, "upgrade %.60s comes at %s: %s%s%s%s%s%s%s", halt->kept.name,
-                 turns_time(m->plan.time, when), describe_ladder_state(m->state), *why ? ": " : "",
-                 why, network,
+                 turns_time(m->plan.time, when),
+                 describe_ladder_state(is_ready ? LADDER_READY : LADDER_PREPARING),
+                 *why ? ": " : "", why, network,
                  halt->asks ? "; it needs your confirmation: `stagger upgrade go`" : "",
                  *waiting ? "; " : "", waiting);
     else if (is_waiting_for_blocks(&wait))

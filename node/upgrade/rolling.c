@@ -162,6 +162,11 @@ bool rolling_is_ready(const struct agent *agent, const char **needs)
         *needs = "a later upgrade is planned: install this one's image with `stagger reboot --to`";
         return false;
     }
+    if (driver->keeper == KEEPER_UNIT && !program->unneeded &&
+        !settings_given(agent->settings, driver->reinit)) {
+        *needs = "nothing installs it in a turn: set systemd.reinit, or install it by hand";
+        return false;
+    }
     if (*beside)
         *needs = beside;
     else if (!there)

@@ -29,7 +29,7 @@ from .story import Story
 from .summary import Summary
 
 SKIP = 77
-ALL_SEEDS = "1-3412,10001-10300"
+ALL_SEEDS = "1-3413,10001-10300"
 PAIRS_SHARE_MIN = 0.95  # of the possible ones, in a run of all seeds
 FAULTY_RELEASE = "71fa521"
 DEFAULT_BUILD = SOURCE / "build/dev"

@@ -7,14 +7,14 @@ from .networks.story import (
     draw_mixed_return_story,
     draw_network_story,
     draw_overtaken_plan_story,
+    draw_volume_binary_story,
 )
 from .pair_stories import draw_pair_story
 from .story import SUBJECTS, Story, draw_general_story, draw_story
 
 PAIR_SEEDS = range(3001, 3301)
-MISSED_VOTE_SEEDS = range(3407, 3409)
-MIXED_RETURN_SEED = 3409
-OVERTAKEN_PLAN_SEED = 3410
+FIXED_NETWORKS = {3407: draw_missed_vote_story, 3408: draw_missed_vote_story, 3409: draw_mixed_return_story, 3410: draw_overtaken_plan_story,
+                  3413: draw_volume_binary_story}
 NETWORK_SEEDS = range(FIRST_SEED, 100000)
 ANY_SUBJECT_SEEDS = range(1000001, 2000001)
 DRAWN_STORIES_MIN = 40  # a subject with fewer seeds has fixed stories
@@ -28,12 +28,8 @@ def draw_story_of_any_subject(seed: int) -> Story:
 
 
 def draw_any_story(seed: int) -> Story:
-    if seed in MISSED_VOTE_SEEDS:
-        return draw_missed_vote_story(seed)
-    if seed == MIXED_RETURN_SEED:
-        return draw_mixed_return_story(seed)
-    if seed == OVERTAKEN_PLAN_SEED:
-        return draw_overtaken_plan_story(seed)
+    if seed in FIXED_NETWORKS:
+        return FIXED_NETWORKS[seed](seed)
     if seed in ANY_SUBJECT_SEEDS:
         return draw_story_of_any_subject(seed)
     if seed in NETWORK_SEEDS:

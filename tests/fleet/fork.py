@@ -262,7 +262,7 @@ def play_rolling_upgrade(fleet: ForkFleet) -> None:
         host.restart()
         poll(lambda host=host: host.talk({"command": "status"}).get("state") in ("IDLE", "DONE"), f"agent {host.number} is back")
         upgrade = host.talk({"command": "status"})["upgrade"]
-        assert "it was installed here in its turn" in upgrade["text"] and not upgrade.get("asks"), upgrade
+        assert "it was installed here in its turn" in upgrade["text"] and not upgrade.get("asks"), f"agent {host.number}: {upgrade}"
     print(f"{GOOD} was installed in turns", flush=True)
 
 
@@ -335,13 +335,20 @@ def play_total_power_failure(fleet: ForkFleet) -> None:
 
 
 def play_unready_host(fleet: ForkFleet) -> None:
-    """One home keeps its signing state where an upgrade would leave it behind. Its agent reports that, leaves the node alone, and
-    follows the others once it is fixed."""
+    """A host that was ready moves its signing state to where an upgrade would leave it behind. It is no longer counted, and its agent says
+    why, leaves the node alone, and follows the others once that is fixed."""
+    def wait_for_ready_hosts(count: int) -> None:
+        def is_counted(host: ForkHost) -> bool:
+            power = (host.talk({"command": "status"})["upgrade"] or {}).get("power")
+            return bool(power) and power["ready"] * fleet.count == power["total"] * count
+        poll(lambda: all(map(is_counted, fleet.hosts)), f"all agents count {count} as ready", AHEAD_S, 1)
     host, *others = fleet.hosts
     config = host.tree / "config" / "config.toml"
     text = config.read_text()
+    fleet.propose(GOOD, 1, "fork-2", *fleet.release(), ahead_s=2 * AHEAD_S)
+    wait_for_ready_hosts(fleet.count)
     config.write_text('priv_validator_state_file = "signed.json"\n' + text)
-    fleet.plan(GOOD, 1, "fork-2", *fleet.release())
+    wait_for_ready_hosts(fleet.count - 1)
     for other in others:
         poll(lambda other=other: other.seen()[0] == "fork-2", f"node {other.number} is on the new chain", fleet.patience_s, 0.2)
     needs = host.talk({"command": "status"})["upgrade"]["needs"]

@@ -1,12 +1,15 @@
 """What the drivers need for KIRA's upgrades, beyond patches and heights (node/guide/KIRA.md, "With a halt")."""
+import os
 from pathlib import Path
 
 from ..history import Version
 from ..host.driver_command import VERSIONS, CommandDriver
+from ..host.driver_cosmovisor import CosmovisorDriver
 from ..host.driver_docker import IMAGES, DockerDriver
 from ..host.driver_process import TREE, ProcessDriver
 from ..host.driver_systemd import SystemdDriver
 from ..host.supervisor import Driver, point_link
+from ..machine.clock import EPOCH_S
 from ..machine.puppets import Puppet
 
 PROGRAM_SCRIPT = Path("/usr/local/bin/node-program")
@@ -49,6 +52,16 @@ class RunningDockerDriver(DockerDriver):
             return super().use_image(puppet, words)
         puppet.tell("become " + "\t".join([str(IMAGES / image / "bin" / self.binary_name), *arguments]))
         return 0
+
+
+class VolumeDockerDriver(CosmovisorDriver, RunningDockerDriver):
+    """The image's binary can be tried, but the container starts that of its volume."""
+
+    def put_on_volume(self, version: Version) -> Path:
+        """A binary that is as new as the container's start would look as if its entry point had copied it from the image."""
+        folder = super().put_on_volume(version)
+        os.utime(folder / "bin" / self.binary_name, (EPOCH_S, EPOCH_S))
+        return folder
 
 
 DRIVERS: dict[str, type[Driver]] = {"process": ProcessDriver, "systemd": TreeSystemdDriver, "docker": RunningDockerDriver,

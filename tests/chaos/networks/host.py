@@ -14,7 +14,7 @@ from ..machine.roots import Root
 from ..network import BASE_PORT, FOLDER, Network, format_url
 from ..pairs import REOPENING
 from ..recorder import Recorder
-from .drivers import DRIVERS
+from .drivers import DRIVERS, VolumeDockerDriver
 from .history import HostRecord
 from .links import PORTS_APART
 from .node import SETTINGS, NetworkNodes, Pace
@@ -62,7 +62,8 @@ class NetworkHost(Host):
         return self.network_nodes
 
     def create_driver(self) -> Driver:
-        return DRIVERS[self.drawn["driver"]](self.nodes, self.puppets, self.recorder)
+        driver = VolumeDockerDriver if self.drawn["container"] == "cosmovisor" else DRIVERS[self.drawn["driver"]]
+        return driver(self.nodes, self.puppets, self.recorder)
 
     # --- before the story ---
 

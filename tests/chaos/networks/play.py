@@ -1,5 +1,6 @@
 """Plays a story with several hosts: sets them up, runs the steps, leaves the agents alone, and lets each operator type what status shows."""
 import asyncio
+import itertools
 import contextlib
 import json
 from typing import Any
@@ -117,11 +118,16 @@ def find_last_disturbance(host: NetworkHost) -> float:
                                            *(min(shift.until, now()) for shift in host.history.shifts)])
 
 
+def find_last_change_of_version(host: NetworkHost) -> float:
+    """A halt can wait for a host whose patch hangs, until its trial is over. The attempt's time begins only then."""
+    return max((run.at for earlier, run in itertools.pairwise(host.history.runs) if run.version != earlier.version), default=0)
+
+
 def has_settled(cluster: Cluster, last_step_at: float) -> bool:
     """Returns whether more time without the operators would show nothing new."""
     history, last_block_at = cluster.history, cluster.chains.present.last_block_at
     disturbed_at = max(last_step_at, *map(find_last_disturbance, cluster.hosts))
-    if now() - max(last_block_at, disturbed_at) > STILL_S:
+    if now() - max(last_block_at, disturbed_at, *map(find_last_change_of_version, cluster.hosts)) > STILL_S:
         return True
     is_halt_due = any(one.is_scheduled and one.kind in HALTING_KINDS and one.halted_at == FOREVER and now() < one.due_at + 60
                       for one in history.upgrades)

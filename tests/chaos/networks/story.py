@@ -156,6 +156,13 @@ def draw_overtaken_plan_story(seed: int) -> Story:
                  [step | {"after": "the beginning", "host": seed % 4} for step in steps])
 
 
+def draw_volume_binary_story(seed: int) -> Story:
+    """One host's container starts its binary from a volume, so a new image would take the old version through the fork."""
+    plan = {"do": "upgrade the network", "kind": "fork", "seconds": 60, "bad_build": "", "version": {"behaviour": "good"}}
+    return Story({"chain": "kira, 4 validators", f"{seed % 4} driver": "docker", f"{seed % 4} container": "cosmovisor"},
+                 [plan | {"after": "the beginning", "wait": 0, "host": 0}])
+
+
 def draw_network_story(seed: int) -> Story:
     chance, plot = random.Random(f"{seed} network"), find_plot(seed)
     steps: list[dict[str, Any]] = []
