@@ -172,7 +172,7 @@ struct endpoint {
     bool usable;  /* its latest status was one of our chain */
     bool foreign; /* it was one of another chain */
     bool catching_up;
-    bool younger; /* of another chain with our chain's id: feed_is_younger() */
+    bool younger; /* of another chain with our chain's id */
     uint64_t earliest, latest;
     uint8_t latest_hash[HASH_SIZE]; /* as its status has it */
 };

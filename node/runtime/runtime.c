@@ -306,8 +306,10 @@ void runtime_export_hook(struct runtime *runtime, bool post, const char *version
 
 /* --- checks --- */
 
-static void check_target(struct runtime *runtime, const char *target, bool needs_backup)
+void runtime_check(struct runtime *runtime, const char *target, bool returns,
+                   void (*checked)(void *owner, bool ok, const char *text))
 {
+    runtime->checked = checked;
     text_fit(runtime->checked_target, sizeof runtime->checked_target, "%s", target);
     runtime->checked_due = false;
     struct fault fault;
@@ -315,17 +317,10 @@ static void check_target(struct runtime *runtime, const char *target, bool needs
         runtime_checked(runtime, false, "\"%.40s\" is not a target", target);
     else if (!hook_check_all_commands(runtime->config.settings, &fault))
         runtime_checked(runtime, false, "%s", fault.text);
-    else if (runtime->rollback && needs_backup)
+    else if (runtime->rollback && !returns)
         rollback_check(runtime->rollback, runtime->state, target);
     else
         runtime->driver->check(runtime->state, target);
-}
-
-void runtime_check(struct runtime *runtime, const char *target, bool returns,
-                   void (*checked)(void *owner, bool ok, const char *text))
-{
-    runtime->checked = checked;
-    check_target(runtime, target, !returns);
 }
 
 void runtime_ahead(struct runtime *runtime, const char *target)
