@@ -14,7 +14,7 @@ foreach(name IN ITEMS late_exit height_all pool rolling quiet rehearse fork_late
         services_hard)
     stagger_script(fleet_${name} long 900 ON_CLOCK)
 endforeach()
-foreach(name IN ITEMS fork_systemd switch_systemd)
+foreach(name IN ITEMS fork_systemd switch_systemd copied_binary)
     stagger_script(fleet_${name} long 900 ON_CLOCK TOOLS systemd_standin)
 endforeach()
 if(TARGET liar)
@@ -26,8 +26,9 @@ endforeach()
 
 stagger_script(fleet_open long 1800 PROPERTIES COST 580)
 
-# It builds the last release, and then starts the clock itself.
+# They build the last release, and then start the clock themselves.
 stagger_script(fleet_fork_mixed real 1800)
+stagger_script(fleet_fork_updated real 1800)
 
 # dockerd is not on the clock. In real time a signature that comes late is a missed one, so nothing else of ours runs beside these.
 foreach(name IN ITEMS fork_docker switch_docker switch_building rolling_building)

@@ -11,6 +11,7 @@ import argparse
 import os
 import subprocess
 import sys
+from collections.abc import Callable
 from pathlib import Path
 
 from tests import SOURCE
@@ -65,17 +66,18 @@ def build_last_release() -> Path:
     return build_released(Path(STAGGER).absolute().parent, LAST_RELEASE)
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
+def run_with_release(module: str, play: Callable[[str], None]) -> None:
+    """Builds the release, and starts the module again on the virtual clock. There it calls `play` with the release's program."""
+    parser = argparse.ArgumentParser(prog=f"python3 -m {module}")
     parser.add_argument("--released", metavar="PROGRAM", help="use this program, and do not start the virtual clock")
     options = parser.parse_args()
     need_stagger()
     if options.released:
-        play_forks(options.released)
+        play(options.released)
     else:
         python = [sys.executable, "-B", "-m"]
-        os.execv(sys.executable, [*python, "tests.support.on_clock", *python, "tests.fleet.fork_mixed", "--released", str(build_last_release())])
+        os.execv(sys.executable, [*python, "tests.support.on_clock", *python, module, "--released", str(build_last_release())])
 
 
 if __name__ == "__main__":
-    main()
+    run_with_release("tests.fleet.fork_mixed", play_forks)

@@ -4,6 +4,7 @@ import pytest
 from tests.support.scripts import run_script
 
 SCRIPTS = {
+    "fleet_copied_binary": "tests.fleet.copied_binary",
     "fleet_effects": "tests.fleet.effects --step 16",
     "fleet_effects_all": "tests.fleet.effects",
     "fleet_fork": "tests.fleet.fork",
@@ -16,6 +17,7 @@ SCRIPTS = {
     "fleet_fork_off": "tests.fleet.fork --off",
     "fleet_fork_systemd": "tests.fleet.fork --driver systemd",
     "fleet_fork_unfetched": "tests.fleet.fork --unfetched",
+    "fleet_fork_updated": "tests.fleet.fork_updated",
     "fleet_height": "tests.fleet.height --validators 4 --kills 0",
     "fleet_height_all": "tests.fleet.height",
     "fleet_host_faults": "tests.fleet.host_faults",

@@ -7,6 +7,7 @@ They take root, for network namespaces. What a comparison calls gone or differen
 """
 import os
 import re
+import shlex
 import signal
 import subprocess
 import sys
@@ -48,7 +49,7 @@ class Comparison(NamedTuple):
 UNPAUSE = r"tx unpause (?:while the own node is down, new: 2|through the node of somebody else, ours runs, new: 0) "
 COMPARISONS = {
     "values": Comparison("values.py OLD NEW"),
-    "options": Comparison("helps.py OLD NEW"),
+    "options": Comparison("helps.py OLD FULL_HELP"),
     "headers": Comparison("headers.py OLD_SOURCE NEW_SOURCE", ("new compiles",)),
     "changed": Comparison("changed.py OLD NEW", (UNPAUSE, UNPAUSE, *(f"cosmos, `{words}`, new: 0 " for words in
                                                                     ("status --check", "ok-to-stop", "turns --agent", "turns")))),
@@ -90,9 +91,18 @@ def find_faults(comparison: Comparison, said: str) -> list[str]:
     return wrong
 
 
+def write_full_help(folder: Path) -> Path:
+    """Returns a wrapper whose `--help` lists every command, as that of the releases does."""
+    wrapper = folder / "full-help"
+    wrapper.write_text(f'#!/bin/sh\n[ "$*" != --help ] || set -- --help --all\nexec {shlex.quote(STAGGER)} "$@"\n')
+    wrapper.chmod(0o700)
+    return wrapper
+
+
 def run_comparison(comparison: Comparison, release: Path, folder: Path) -> list[str]:
     """Runs one comparison against the release that is built in `release`, and returns its faults."""
-    places = {"OLD_SOURCE": release / "source", "NEW_SOURCE": SOURCE, "OLD": release / "build" / "stagger", "NEW": STAGGER}
+    places = {"OLD_SOURCE": release / "source", "NEW_SOURCE": SOURCE, "OLD": release / "build" / "stagger", "NEW": STAGGER,
+              "FULL_HELP": write_full_help(release)}
     words = re.sub("|".join(places), lambda name: str(places[name[0]]), comparison.words).split()
     shell = ["bash"] if words[0].endswith(".sh") else ["python3", "-B"]  # the one on the path, which has what they import
     environment = {**os.environ, "OLD_TESTS": str(release / "source/tests"), "NEW_TESTS": str(SOURCE / "tests"), "TMPDIR": str(folder)}
