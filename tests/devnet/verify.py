@@ -42,7 +42,7 @@ def build_light(folder):
     if not found or tuple(map(int, found.groups())) < GO_LEAST:
         return None, f"go is {said}, older than {GO_LEAST[0]}.{GO_LEAST[1]}"
     source, path = SOURCE / "tests" / "real" / "light", Path(folder) / "light"
-    environment = {**os.environ, "GOTOOLCHAIN": "local", "GOFLAGS": "-mod=readonly -buildvcs=false", "CGO_ENABLED": "0"}
+    environment = {**os.environ, "GOTOOLCHAIN": "local", "GOFLAGS": "-mod=readonly -buildvcs=false -trimpath", "CGO_ENABLED": "0"}
     done = subprocess.run(["go", "mod", "download"], cwd=source, env=environment, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT, text=True, timeout=BUILD_S, check=False)
     if done.returncode:

@@ -19,6 +19,7 @@ from tests.fleet.fork_mixed import BAD, run_with_release
 from tests.fleet.place import Place, own_world
 from tests.support.net import STAGGER, poll
 
+LINGER_S = 300  # for which agents wait for one that was killed before it could tell them of the final block
 Phase = tuple[str, int]  # the ladder's state, and the attempt
 FORK = {(state, 0) for state in ("READY", "HALTED", "STOPPING", "BUILDING", "AGREEING", "LAUNCHED", "ENROLLED", "PROVEN")}
 RETURN = {("LAUNCHED", 0), ("FAILED", 0)} | {(state, 1) for state in ("BUILDING", "AGREEING", "LAUNCHED", "ENROLLED", "PROVEN")}
@@ -62,6 +63,7 @@ def play_halt(released: str, version: str, phases: set[Phase], chain_id: str, la
         fleet.wait_all_sign()
         fleet.plan(version, 1, "fork-2")
         update_agents(fleet, phases)
+        fleet.patience_s += LINGER_S
         wait_for_agents_on_chain(fleet, chain_id)
         wait_for_open_mempools(fleet.hosts)
         fleet.wait_all_sign()

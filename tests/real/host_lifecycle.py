@@ -160,7 +160,7 @@ class Life:
         installed, since one that is still on trial does not count as the previous one."""
         self.shell("touch /srv/gate")
         broken = f"{self.house.versions[1]}-no-start"
-        before = self.version()
+        before = self.house.wait(self.version, "the agent has started the node")
         self.house.bring(broken)
         done = self.machine.ask("stagger", "reboot", "--to", self.house.target(broken), "--wait")
         assert done.returncode, f"it is said to run: {done.stdout}"

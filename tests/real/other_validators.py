@@ -65,6 +65,7 @@ class Neighbours(ForkFleet):
 def main() -> None:
     chain, port, first, *versions = sys.argv[1:]
     with Neighbours(chain, port, first, versions) as fleet:
+        (fleet.net.dir / "chain/signed").touch()  # a node that is root could create it first, and these could not vote
         print("ready", fleet.net.dir, ",".join(host.seed for host in fleet.hosts[1:]), flush=True)
         for line in sys.stdin:
             fleet.upgrade(line.split()[1])
