@@ -364,10 +364,11 @@ static void follow_scheduled_plan(struct halt *halt)
 }
 
 /* Checks that a new image would bring a new binary (`runs-installed`). */
-static bool check_binary_is_in_image(const struct agent *agent, struct fault *fault)
+static bool check_binary_is_in_image(const struct settings *settings, struct runtime *runtime,
+                                     struct fault *fault)
 {
-    return settings_given(agent->settings, SETTING_DOCKER_PROGRAM) ||
-           !runtime_find_volume_binary(agent->runtime).is_lasting ||
+    return settings_given(settings, SETTING_DOCKER_PROGRAM) ||
+           !runtime_find_volume_binary(runtime).is_lasting ||
            fault_set(fault,
                      "a new image would change nothing, as the container starts its binary "
                      "from a volume: make it start the image's, and name that in docker.program");
@@ -390,7 +391,7 @@ static void check_node_home(struct halt *halt)
         *halt->home ? attempt_fits(halt->home, &fault) : fault_set(&fault, "%s", HALT_NO_HOME_TEXT);
     if (fits && agent->runtime)
         fits = runtime_beside(agent->runtime, runtime_version(agent->runtime), &old, &fault) &&
-               check_binary_is_in_image(agent, &fault);
+               check_binary_is_in_image(agent->settings, agent->runtime, &fault);
     if (!fits && strcmp(fault.text, halt->hindrance) != 0)
         agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s: %.280s", halt->kept.name, fault.text);
     text_fit(halt->hindrance, sizeof halt->hindrance, "%s", fits ? "" : fault.text);

@@ -148,6 +148,15 @@ bool rolling_needs_binary(const struct agent *agent)
            (runtime_traits(agent->runtime)->keeps_tree || next_binary_is_image_built_here(agent));
 }
 
+/* Returns whether the node's unit is seen to start a different version, and no turn could change that. */
+static bool lacks_installer(const struct agent *agent)
+{
+    const struct runtime_driver *driver = runtime_traits(agent->runtime);
+    const char *version = runtime_version(agent->runtime);
+    return driver->keeper == KEEPER_UNIT && !settings_given(agent->settings, driver->reinit) &&
+           *version && strcmp(version, agent->upgrade->rolling.name) != 0;
+}
+
 bool rolling_is_ready(const struct agent *agent, const char **needs)
 {
     const struct next_binary *program = &agent->upgrade->program;
@@ -162,9 +171,9 @@ bool rolling_is_ready(const struct agent *agent, const char **needs)
         *needs = "a later upgrade is planned: install this one's image with `stagger reboot --to`";
         return false;
     }
-    if (driver->keeper == KEEPER_UNIT && !program->unneeded &&
-        !settings_given(agent->settings, driver->reinit)) {
-        *needs = "nothing installs it in a turn: set systemd.reinit, or install it by hand";
+    if (!program->unneeded && lacks_installer(agent)) {
+        *needs = "nothing installs it in a turn: set systemd.reinit, or install it by hand and "
+                 "point cosmovisor/current to it";
         return false;
     }
     if (*beside)

@@ -14,7 +14,7 @@ foreach(name IN ITEMS late_exit height_all pool rolling quiet rehearse fork_late
         services_hard)
     stagger_script(fleet_${name} long 900 ON_CLOCK)
 endforeach()
-foreach(name IN ITEMS fork_systemd switch_systemd copied_binary)
+foreach(name IN ITEMS fork_systemd switch_systemd rolling_systemd copied_binary)
     stagger_script(fleet_${name} long 900 ON_CLOCK TOOLS systemd_standin)
 endforeach()
 if(TARGET liar)

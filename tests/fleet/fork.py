@@ -266,6 +266,21 @@ def play_rolling_upgrade(fleet: ForkFleet) -> None:
     print(f"{GOOD} was installed in turns", flush=True)
 
 
+def play_rolling_upgrade_by_hand(fleet: ForkFleet) -> None:
+    """No turn can install a version for a unit without `reinit`. Status says so, until the operator has done it."""
+    def read_needs() -> str:
+        return (host.talk({"command": "status"})["upgrade"] or {}).get("needs") or ""
+    host = fleet.hosts[0]
+    fleet.propose(GOOD, 1, "fork-1", "--instate", "--skip-handler", *fleet.release(), ahead_s=900)
+    poll(lambda: "set systemd.reinit" in read_needs(), "agent 0 says what it lacks", fleet.patience_s, 0.5)
+    current, folder = host.tree / "cosmovisor/current", host.tree / "cosmovisor/upgrades" / GOOD
+    host.make_binary(folder / "bin", GOOD)
+    current.unlink()
+    current.symlink_to(folder)
+    host.node_signal(signal.SIGTERM)
+    poll(lambda: host.version() == GOOD and not read_needs(), "agent 0 lacks nothing", fleet.patience_s, 0.5)
+
+
 def rehearse(fleet: ForkFleet, bad: str) -> None:
     """Long before the halt, each agent tries the new binary on its node's state, and reports the result and who has a different
     binary."""
@@ -518,6 +533,8 @@ def main() -> None:
                 play_in_state_upgrade(fleet, options.kills)
             elif options.quiet:
                 quiet(fleet, options.kills)
+            elif options.rolling and options.driver == "systemd":
+                play_rolling_upgrade_by_hand(fleet)
             elif options.rolling:
                 play_rolling_upgrade(fleet)
             elif options.rehearse:

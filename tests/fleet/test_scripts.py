@@ -33,6 +33,7 @@ SCRIPTS = {
     "fleet_rolling": "tests.fleet.fork --rolling",
     "fleet_rolling_building": "tests.fleet.fork --rolling --driver building",
     "fleet_rolling_command": "tests.fleet.fork --rolling --driver command",
+    "fleet_rolling_systemd": "tests.fleet.fork --rolling --driver systemd",
     "fleet_sentries_halts": "tests.fleet.sentries halts",
     "fleet_sentries_return": "tests.fleet.sentries return",
     "fleet_sentries_rolling": "tests.fleet.sentries rolling",
