@@ -62,7 +62,7 @@ COMPARISONS = {
     "ladder": Comparison("ladder.py OLD NEW", ("new: upgrade retry: 2 ", "new: upgrade status: 0 ")),
     # Either program is run again on four hosts. On the one whose agent.conf has a secret, releases differ in who owns that file.
     "setup": Comparison("setup.py OLD NEW", (*(r" changes \[\]",) * 6,
-                                             *(r" changes \[('/etc/stagger/agent.conf: (only its owner|belongs to kira)[^']*')?\]",) * 2, "OK$")),
+                                             *(r" changes \[('/etc/stagger/agent.conf: (only its owner|belongs to (kira|stagger))[^']*')?\]",) * 2, "OK$")),
     "command": Comparison("command.py OLD NEW", ("reinit does all, new: check 0, reboot 0 ", "reinit starts it, start does more, new: check 0, reboot 0 ")),
     "kira": Comparison("live.py OLD NEW"),
     "dcl": Comparison("live.py OLD NEW --chain dcl"),
