@@ -1,7 +1,7 @@
 """Plays a story with several hosts: sets them up, runs the steps, leaves the agents alone, and lets each operator type what status shows."""
 import asyncio
-import itertools
 import contextlib
+import itertools
 import json
 from typing import Any
 
