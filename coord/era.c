@@ -45,6 +45,13 @@ bool era_has_version(const struct era_versions *versions, uint64_t fingerprint, 
     return known && known->era == era;
 }
 
+bool era_comes_after_version(const struct era_versions *versions, uint64_t fingerprint,
+                             uint64_t era)
+{
+    const struct era_version *known = find_version(versions, fingerprint);
+    return known && known->era < era;
+}
+
 bool era_has_ended_for(const struct era_versions *versions, uint64_t fingerprint)
 {
     const struct era_version *known = find_version(versions, fingerprint);

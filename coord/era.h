@@ -34,6 +34,10 @@ bool era_note_version(struct era_versions *versions, uint64_t fingerprint, uint6
 /* Returns whether this version has followed the chain in `era`. */
 bool era_has_version(const struct era_versions *versions, uint64_t fingerprint, uint64_t era);
 
+/* Returns whether this version has followed the chain only before `era`. */
+bool era_comes_after_version(const struct era_versions *versions, uint64_t fingerprint,
+                             uint64_t era);
+
 /* Returns whether this version belongs to an era that has ended. */
 bool era_has_ended_for(const struct era_versions *versions, uint64_t fingerprint);
 

@@ -36,6 +36,10 @@ static const char *find_reason_to_drop(const struct agent *agent,
         !switch_record_is_unfinished(&agent->upgrade->at_height.record) && sight->answers &&
         sight->applied > record->plan.height + BEYOND_BLOCKS)
         return "someone else has taken the node beyond that height";
+    if (record->stage == AGREED_INSTALLED && !versions_is_current(agent, &record->plan) &&
+        era_is_running_version_earlier(agent))
+        return "a version from before it has been put back; if the chain has upgraded, "
+               "`stagger reboot --to` installs the new one again";
     return NULL;
 }
 
@@ -80,6 +84,8 @@ static void follow_node(struct agent *agent, bool ours, bool is_starting)
     if (reason) {
         agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s at height %" PRIu64 " is dropped: %s",
                   next.plan.name, next.plan.height, reason);
+        if (next.stage == AGREED_INSTALLED)
+            upgrade_trial_end(agent);
         agreed_cancel_plan(&next);
     }
     agreed_judge_node(&next, &sight);

@@ -3,7 +3,7 @@
  * nothing.
  *
  *     PLANNED --the node stands at H--> HALTED --the version is installed--> INSTALLED --it signs--> (gone)
- *        |  \--it runs past H--> MISSED    |
+ *        |  \--it runs past H--> MISSED    |      /--the old version is back--/
  *        +--------- cancelled ------+------+--> CANCELLED --the node runs without the height--> (gone)
  *
  * The node reads its settings only at its start, so there are three heights, and a restart is owed

@@ -70,6 +70,13 @@ bool era_has_running_version(const struct agent *agent)
                            agent->owner.requests.era);
 }
 
+bool era_is_running_version_earlier(const struct agent *agent)
+{
+    return agent->runtime &&
+           era_comes_after_version(&agent->owner.versions, fingerprint_running_version(agent),
+                                   agent->owner.requests.era);
+}
+
 bool era_rules_out_version(const struct agent *agent, const char *version)
 {
     uint64_t era = agent->owner.requests.era, height = agent->guard.progress.height;

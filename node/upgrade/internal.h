@@ -76,6 +76,8 @@ void era_follow_node(struct agent *agent);
 bool era_has_node_entered(const struct agent *agent);
 /* Returns whether the installed version has followed the chain since then. */
 bool era_has_running_version(const struct agent *agent);
+/* Returns whether it has done so only before that upgrade. */
+bool era_is_running_version_earlier(const struct agent *agent);
 /* Returns whether this version, as runtime_version() would name it, is from an era that has ended. It
  * is not if the node's data are from before the latest upgrade, or the node is set to skip that. */
 bool era_rules_out_version(const struct agent *agent, const char *version);
@@ -205,6 +207,8 @@ void upgrade_trial_reset(struct agent *agent);
  * clears at_height->failure, and notes changes of the binary's file. It needs current facts from
  * at_height.c. */
 void upgrade_trial_check(struct agent *agent);
+/* Ends the trial, whatever its outcome. */
+void upgrade_trial_end(struct agent *agent);
 /* Returns whether the node must be restarted at once, because its binary was replaced or hangs. */
 bool upgrade_trial_needs_restart(const struct agent *agent);
 /* Returns whether the binary on trial has been replaced by one that is whole. */

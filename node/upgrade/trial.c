@@ -150,7 +150,7 @@ static const char *describe_success(const struct agent *agent)
     return "this validator signs with the new version";
 }
 
-static void end_trial(struct agent *agent)
+void upgrade_trial_end(struct agent *agent)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     at_height->failure.text[0] = '\0';
@@ -185,14 +185,14 @@ void upgrade_trial_check(struct agent *agent)
             "upgrade %.60s is installed, and the node is set to skip it: `stagger reboot --to` "
             "can install the previous version",
             trial->plan.name);
-        end_trial(agent);
+        upgrade_trial_end(agent);
         return;
     }
     const char *ignored = find_ignored_install(agent);
     if (!ignored && has_succeeded) {
         agent_say(agent, LEVEL_INFO, "upgrade %.60s has succeeded: %s", trial->plan.name,
                   describe_success(agent));
-        end_trial(agent);
+        upgrade_trial_end(agent);
         return;
     }
     uint64_t now = versions_fingerprint(agent, trial->plan.name);
