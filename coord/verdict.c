@@ -57,7 +57,8 @@ static void note_progress(struct verdict_evidence *evidence, const struct verdic
     bool has_no_blocks =
         sight->chain == VERDICT_CHAIN_IDLES || sight->chain == VERDICT_CHAIN_HALTED;
     bool rests = (sight->is_in_sync && has_no_blocks) || (sight->answers && sight->awaits_chain);
-    bool awaits_block = sight->is_in_sync && sight->chain == VERDICT_CHAIN_MOVES;
+    bool awaits_block =
+        sight->is_in_sync && sight->chain == VERDICT_CHAIN_MOVES && !sight->has_logged_failure;
     if (evidence->progress.ms == 0 || opens || rises || migrates || rests || awaits_block)
         evidence->progress = sight->now;
     if (rises)

@@ -14,6 +14,7 @@
  *     it misses a block and the budget is used up         it migrates, and there is no backup to return to
  *
  * Progress is a rising height. Until the node opens its RPC, work of its processes counts too, as it might be migrating its data.
+ * So does waiting in sync for the next block, unless its log shows a failure.
  *
  * The budget is half of the blocks that the chain still forgave when the turn began. Nothing resets it: not a signature, not a restart of
  * the node or the agent, not a further version. Blocks that nobody has seen are estimated by the clock, and count as missed.

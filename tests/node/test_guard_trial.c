@@ -172,6 +172,23 @@ static enum verdict judge_rhythm(struct rhythm rhythm, int64_t block_ms, bool ha
     return verdict;
 }
 
+/* Where blocks are rare, a node that is stuck seems to be in sync for minutes. */
+static void the_limit_runs_from_a_logged_failure(void **state)
+{
+    (void)state;
+    const struct verdict_account account = {.budget = VERDICT_NO_BUDGET};
+    struct verdict_evidence evidence = {.run = 0};
+    struct verdict_sight sight = {.now = {1},
+                                  .limit_ms = 10 * MINUTE_MS,
+                                  .chain = VERDICT_CHAIN_MOVES,
+                                  .answers = true,
+                                  .is_in_sync = true,
+                                  .has_logged_failure = true};
+    assert_int_equal(verdict_judge(&account, &evidence, &sight), VERDICT_OPEN);
+    sight.now.ms += sight.limit_ms;
+    assert_int_equal(verdict_judge(&account, &evidence, &sight), VERDICT_NO_PROGRESS);
+}
+
 static void a_logged_failure_withholds_the_pass(void **state)
 {
     (void)state;
@@ -382,6 +399,7 @@ int main(void)
         TEST(a_rejected_proposal_is_no_failure),
         TEST(the_log_is_read_on_an_idle_chain_during_a_trial),
         TEST(a_logged_failure_withholds_the_pass),
+        TEST(the_limit_runs_from_a_logged_failure),
         TEST(a_version_that_was_given_up_does_not_lower_the_bar),
         TEST(an_outage_does_not_lower_the_bar),
         TEST(a_validator_with_regular_outages_keeps_a_good_version),
