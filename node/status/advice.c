@@ -80,6 +80,16 @@ bool status_is_version_opening(const struct agent *agent)
            !agent->guard.trial.evidence.has_opened && agent->guard.cause.exits == 0;
 }
 
+bool status_is_version_young(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    int64_t since_ms = agent->queries.node_started_ms;
+    if (m->state == COORD_OFFLINE)
+        since_ms = agent->node.step != STEP_NONE ? agent->node.step_ms : 0;
+    return since_ms != 0 && agent->guard.cause.exits == 0 &&
+           zclock_mono() - since_ms < m->expected_ms / 2;
+}
+
 struct advice advise_undo(const struct agent *agent)
 {
     /* A node that was only restarted has nothing to return to, but a step that hangs can be

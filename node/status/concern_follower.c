@@ -66,7 +66,9 @@ static void check_follower_turn(const struct agent *agent, struct concerns *all)
         return;
     struct advice next = remedy_advise(SHELL_LINE("stagger", "unpause"), " ends it");
     if (!coord_in_maintenance(m))
-        next = guard_is_node_rising(agent) ? (struct advice){.text = ""} : advise_undo(agent);
+        next = guard_is_node_rising(agent) || status_is_version_young(agent)
+                   ? (struct advice){.text = ""}
+                   : advise_undo(agent);
     if (!*next.text)
         next = remedy_advise_log(agent->settings);
     concern_set_remedy(agent,

@@ -176,14 +176,11 @@ static const char *explain_turn_delay(const struct agent *agent,
 }
 
 /* Returns whether the installed version can be why a turn is late. One that follows the chain
- * cannot, nor one that was started only lately, after another had used up the turn's time. */
+ * cannot, nor a young one. */
 static bool can_version_be_late(const struct agent *agent)
 {
-    const struct coord_memory *m = &agent->core.memory;
-    int64_t started_ms = agent->queries.node_started_ms;
-    bool is_young = started_ms && agent->guard.cause.exits == 0 &&
-                    zclock_mono() - started_ms < m->expected_ms / 2;
-    return m->state == COORD_OFFLINE || !(is_young || status_is_version_working(agent));
+    return !status_is_version_young(agent) &&
+           (agent->core.memory.state == COORD_OFFLINE || !status_is_version_working(agent));
 }
 
 /* Reports a turn or maintenance that has lasted `away_ms`, which is longer than planned. */

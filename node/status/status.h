@@ -154,6 +154,9 @@ bool status_is_version_working(const struct agent *agent);
 /* Returns whether the version on trial might only start slowly. The trial has its own limit for
  * that, so a rollback is mentioned, but is not the command to type. */
 bool status_is_version_opening(const struct agent *agent);
+/* Returns whether the version, or the step that brings it, has begun only lately. If the turn is late
+ * all the same, something else has used up its time. */
+bool status_is_version_young(const struct agent *agent);
 
 /* --- jail.c: jail, and a validator outside of the set, on a chain without a pause --- */
 
