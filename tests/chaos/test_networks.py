@@ -148,6 +148,14 @@ def test_the_network_has_to_return_only_if_enough_were_ready(forked):
     assert list_kinds(forked) == set()
 
 
+@pytest.mark.parametrize("makes_backups", [True, False])
+def test_a_patch_that_has_converted_the_data_excuses_only_a_host_without_backups(forked, makes_backups):
+    host = forked.hosts[0]
+    host.history.makes_backups = makes_backups
+    add_start(host, 2, replace(OLD, works=False, converts_data=True), AT_HALT, OLD_GENESIS)
+    assert judge_outcome.can_be_counted(forked, host, forked.upgrades[0]) == makes_backups
+
+
 def test_the_last_sentry_in_sync_is_not_stopped(forked):
     first = forked.hosts[4]
     forked.hosts.append(second := replace(first, number=5, history=replace(first.history, runs=first.history.runs[:], blocks=[])))

@@ -105,6 +105,16 @@ def has_outcome(history: History, request: Command, until: float) -> bool:
     return bool(is_done or has_failed or others or was_installed or history.count_events(since, until, Event.UPGRADE_HEIGHT_REACHED, *WORK_BY_HAND))
 
 
+def has_signed_for_plan(history: History, since: float, until: float) -> bool:
+    """Returns whether a plan without this validator's vote has brought it back into the set, with a node that was running before."""
+    statuses = [status for status in history.statuses if since < status.at <= until]
+    for before, status in zip(statuses, statuses[1:]):
+        if "has not voted YES" in str(status.answer.get("concerns")):
+            run = history.find_run(before.at)
+            return run is not None and any(block.signed for block in history.find_blocks(before.at, min(run.ended_at, until)))
+    return False
+
+
 def find_lost_request(history: History, status: Status, _: list[Block]) -> str:
     """Judges the latest request. A maintenance is also over if someone else has started the node, which then signs again."""
     accepted = [command for command in history.find_commands(0, status.at, "reboot", "pause", "unpause")
@@ -122,7 +132,7 @@ def find_lost_request(history: History, status: Status, _: list[Block]) -> str:
         has_ended = is_started_by_others or history.find_commands(latest.at, status.at, *ENDS_MAINTENANCE) or (
             history.count_events(latest.at, status.at, Event.HOST_BOOTED) and
             any("--until-boot" in command.line for command in history.find_commands(0, status.at, "pause")))
-        return "" if has_ended else "a maintenance has ended by itself"
+        return "" if has_ended or has_signed_for_plan(history, latest.at, status.at) else "a maintenance has ended by itself"
     return "" if not is_restart(latest) or has_outcome(history, latest, status.at) else "a restart was accepted, and is forgotten"
 
 

@@ -44,6 +44,12 @@ def was_left_to_agent(history: NetworkHistory, host: HostRecord) -> bool:
                 host.history.shifts)
 
 
+def has_lost_data_to_patch(host: HostRecord, upgrade: Upgrade) -> bool:
+    """Returns whether a bad patch has converted the data before the halt, on a host whose operator has switched backups off."""
+    return not host.history.makes_backups and any(run.at < upgrade.halted_at and run.version.converts_data and not run.version.works
+                                                  for run in host.history.runs)
+
+
 def can_be_counted(history: NetworkHistory, host: HostRecord, upgrade: Upgrade) -> bool:
     """A host with a bad build cannot help a version that works on the others, and stays on the wrong one for all later upgrades. After a
     rolling one it can be back on the previous version, and counts if it signs with that."""
@@ -51,7 +57,8 @@ def can_be_counted(history: NetworkHistory, host: HostRecord, upgrade: Upgrade) 
     so_far = [one for one in history.upgrades
               if one.is_scheduled and one.planned_at <= upgrade.planned_at and not (one.kind == "rolling" and signs)]
     has_own_fault = any(not (version := host.history.versions.get(one.software)) or version.behaviour != one.behaviour for one in so_far)
-    return was_called_ready(host, upgrade) and was_left_to_agent(history, host) and not has_own_fault
+    is_beyond_help = not signs and has_lost_data_to_patch(host, upgrade)
+    return was_called_ready(host, upgrade) and was_left_to_agent(history, host) and not has_own_fault and not is_beyond_help
 
 
 def has_followed(history: NetworkHistory, host: HostRecord) -> bool:
