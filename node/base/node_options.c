@@ -50,6 +50,7 @@ static struct {
     char home[PATH_MAX];
     time_t looked;
     values value, written; /* of what runs; of its unit */
+    values of_container;
 } running = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 static char start_program[VARIABLE_MAX / 2], start_unit[VARIABLE_MAX];
@@ -287,8 +288,8 @@ static bool is_value_usable(const char *value, size_t index, const char *home)
 }
 
 /* Copies the option names[index] of the running node to `value`, or with `written` that of its
- * systemd unit. Returns false if it is not set. If the cache is older than LOOK_S, it first reads
- * the unit and scans /proc again. */
+ * unit or container. Returns false if it is not set. If the cache is older than LOOK_S, it first
+ * reads the unit and scans /proc again. */
 static bool find_cached_option(const char *home, size_t index, bool written,
                                char value[NODE_CONFIG_VALUE_MAX])
 {
@@ -308,6 +309,8 @@ static bool find_cached_option(const char *home, size_t index, bool written,
         refresh_options(real);
     }
     const char *found = written ? running.written[index] : running.value[index];
+    if (written && !*found)
+        found = running.of_container[index];
     bool known = written ? *found != '\0' : is_value_usable(found, index, real);
     if (known)
         snprintf(value, NODE_CONFIG_VALUE_MAX, "%s", found);
@@ -324,6 +327,15 @@ static size_t find_name(const char *key)
     while (i < NAMES && strcmp(names[i].key, key) != 0)
         i++;
     return i;
+}
+
+void node_options_set_container_flag(const char *key, const char *value)
+{
+    size_t i = find_name(key);
+    pthread_mutex_lock(&running.lock);
+    if (i < NAMES)
+        snprintf(running.of_container[i], sizeof running.of_container[i], "%s", value);
+    pthread_mutex_unlock(&running.lock);
 }
 
 bool node_options_find_override(const char *home, const char *key,

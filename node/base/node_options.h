@@ -31,6 +31,9 @@ void node_options_set_unit(const char *unit);
 /* Registers the function that reads the node's command from its systemd unit. */
 void node_options_set_unit_reader(node_options_unit_reader *reader);
 
+/* Records a flag of the node's container, which counts while that is stopped too; "" for none. */
+void node_options_set_container_flag(const char *key, const char *value);
+
 /* Copies an option such as "halt-height" to `value`, from the flags in `args` or else from the
  * variable PROGRAM_KEY. `environment` NULL means our own. Returns false if it is unset or empty. */
 bool node_options_find_in_command(const char *program, char *const *args, char *const *environment,

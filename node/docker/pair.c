@@ -130,6 +130,19 @@ static void read_program(const json_t *top, struct docker_container *out)
         (void)snprintf(out->program, sizeof out->program, "%s", word);
 }
 
+static void read_skipped_heights(const json_t *top, struct docker_container *out)
+{
+    static const char flag[] = "--unsafe-skip-upgrades";
+    const json_t *args = json_object_get(top, "Args");
+    for (size_t at = 0; at < json_array_size(args); at++) {
+        const char *word = in_list(args, at);
+        if (strcmp(word, flag) == 0)
+            (void)snprintf(out->skips, sizeof out->skips, "%s", in_list(args, at + 1));
+        else if (strncmp(word, flag, strlen(flag)) == 0 && word[strlen(flag)] == '=')
+            (void)snprintf(out->skips, sizeof out->skips, "%s", word + strlen(flag) + 1);
+    }
+}
+
 static void read_user(const json_t *top, struct docker_container *out)
 {
     const char *user = in_text(json_object_get(top, "Config"), "User");
@@ -154,6 +167,7 @@ bool docker_container_read(const json_t *body, struct docker_container *out, str
     struct field top = field_top(body, "container", fault);
     *out = (struct docker_container){.exists = true};
     read_program(body, out);
+    read_skipped_heights(body, out);
     read_user(body, out);
     return read_id(&top, "Id", "", out->id) && read_id(&top, "Image", "sha256:", out->image) &&
            field_int32(&top, "RestartCount", 0, &out->restarts) && read_state(&top, out) &&

@@ -78,6 +78,7 @@ struct docker_container {
     char replaces[DOCKER_ID_MAX], replaced_restart[32]; /* labels, "" */
     char program[200]; /* what it is told to `start`, "" where a script does that */
     char user[80];     /* as whom; "": the image says */
+    char skips[200];   /* the heights of its --unsafe-skip-upgrades; "" */
     struct docker_mount {
         char inside[128], outside[256];
     } mounts[DOCKER_MOUNTS_MAX + 1]; /* ends with an empty one */

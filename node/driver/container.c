@@ -10,6 +10,7 @@
 #include "node/docker/look.h"
 #include "node/base/disk.h"
 #include "node/base/field.h"
+#include "node/base/node_options.h"
 #include "node/home/places.h"
 #include "node/driver/binary_command.h"
 #include "proto/base/text.h"
@@ -97,6 +98,7 @@ bool container_update(struct container *container, const char *name,
         container->falls = (struct exit_count){.known = false};
     record_installed_image(container, seen);
     container->seen = *seen;
+    node_options_set_container_flag("unsafe-skip-upgrades", seen->skips);
     bool checked = seen->health != DOCKER_CHECKING || ignores_check;
     bool up = seen->running && !seen->restarting;
     if (seen->restarting || (seen->running && !checked))
