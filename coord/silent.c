@@ -60,6 +60,14 @@ void silent_watch(struct step *s)
         c->mute = s->event->now;
 }
 
+/* Returns whether the validator has entered the set too lately for any commit to have its signature.
+ * On a chain with few blocks that lasts for minutes. */
+static bool has_just_entered_set(const struct coord *c, const struct view *view)
+{
+    return c->policy->heeds_node && view_pulse(view, height_before(c->head, 2)) &&
+           !view_in_set(view, c->self, height_before(c->head, 1));
+}
+
 /* Returns whether stopping the node would cost the chain a signature. Missed blocks alone do not
  * rule that out: a host that was cut off for a minute gets them all at once, and signs the next
  * one. */
@@ -68,7 +76,8 @@ bool coord_is_missed(const struct coord *c, const struct view *view)
     if (!has_no_recent_signature(c, view))
         return true;
     return c->policy->trial && coord_in_set(c, view) && turn_node_in_step(c, view) &&
-           (c->mute.ms == INSTANT_NEVER.ms || instant_since(c->head_seen, c->mute) < SILENT_MS);
+           (c->mute.ms == INSTANT_NEVER.ms || instant_since(c->head_seen, c->mute) < SILENT_MS ||
+            has_just_entered_set(c, view));
 }
 
 /* Starts the turn: moves to OFFLINE, and requests that the node is stopped. */
