@@ -510,8 +510,9 @@ static void restore_then_continue(struct rollback *rollback)
 
 /* Returns whether the node must be stopped before files are copied or restored. A restore always stops it if the home is known, so that
  * the signing state is checked between the stop and the start. Commands do not tell that a boot has started the node since its stop,
- * but its databases do. A boot that was the installation itself leaves nothing to copy. */
-static bool has_to_stop_first(const struct rollback *rollback)
+ * but its databases do, unless this is the agent's first step and the node is still opening them. A boot that was the
+ * installation itself leaves nothing to copy. */
+static bool has_to_stop_first(const struct rollback *rollback, bool is_first_step)
 {
     enum runtime_health health = runtime_health(rollback->runtime);
     bool runs = health == RUNTIME_UP || health == RUNTIME_STARTING;
@@ -519,13 +520,21 @@ static bool has_to_stop_first(const struct rollback *rollback)
         return get_home(rollback) != NULL;
     if (rollback->driver->runs_commands)
         runs = health != RUNTIME_DOWN && get_home(rollback) &&
-               node_progress_has_locked_databases(get_home(rollback)) &&
+               (is_first_step || node_progress_has_locked_databases(get_home(rollback))) &&
                !settings_bool(rollback->config->settings, SETTING_COMMAND_REBOOTS_HOST);
     return runs && (must_restore(rollback) || must_back_up(rollback));
 }
 
+/* Returns whether the stop before an installation has found no node, at which many commands fail. */
+static bool was_nothing_to_stop(const struct rollback *rollback)
+{
+    return rollback->driver->runs_commands && rollback->job->step != STEP_RESTORE &&
+           !node_progress_has_locked_databases(get_home(rollback));
+}
+
 void rollback_step(struct rollback *rollback, void *driver, const struct runtime_job *job)
 {
+    bool is_first_step = !rollback->job;
     rollback->state = driver;
     rollback->job = job;
     rollback->returns = runtime_goes_back(rollback->runtime, job);
@@ -541,7 +550,7 @@ void rollback_step(struct rollback *rollback, void *driver, const struct runtime
         !rollback->config->facts->is_restart &&
         rollback->config->facts->backup != RUNTIME_BACKUP_SAME)
         rollback_forget(rollback);
-    if (!has_to_stop_first(rollback)) {
+    if (!has_to_stop_first(rollback, is_first_step)) {
         restore_then_continue(rollback);
         return;
     }
@@ -556,7 +565,8 @@ bool rollback_ended(struct rollback *rollback, bool ok, char *text, size_t room)
     enum coord_step_kind step = rollback->job->step;
     if (rollback->is_stopping) {
         rollback->is_stopping = false;
-        if (!ok && !runtime_starts_anyway(rollback->runtime, text))
+        if (!ok && !was_nothing_to_stop(rollback) &&
+            !runtime_starts_anyway(rollback->runtime, text))
             return false; /* the step has failed, and is tried again */
         restore_then_continue(rollback);
         return true;
