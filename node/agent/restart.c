@@ -178,6 +178,14 @@ static json_t *judge_overdue_node(const struct agent *agent)
                         progress->answers ? lack : "it does not answer yet");
 }
 
+/* On a halted chain the node's height does not change, and it can answer before its start has ended. */
+static bool has_node_answered_since(const struct agent *agent, int64_t since_ms)
+{
+    const struct guard_progress *progress = &agent->guard.progress;
+    return progress->answers &&
+           (progress->height_ms >= since_ms || agent_get_own_node(agent)->seen_ms >= since_ms);
+}
+
 json_t *restart_judge_outcome(const struct agent *agent)
 {
     const struct agent_alarm *alarm = &agent->alarm;
@@ -190,7 +198,7 @@ json_t *restart_judge_outcome(const struct agent *agent)
     if (guard_is_crashing(agent))
         return json_refusal(COMMAND_FAILED, "node", "the node keeps exiting: %s",
                             agent->guard.cause.last_exit);
-    if (!agent->guard.progress.answers || agent->guard.progress.height_ms < started_ms)
+    if (!has_node_answered_since(agent, started_ms))
         return judge_overdue_node(agent);
     /* A block has the signatures for the previous block, which can be from before the stop. */
     if (alarm->evidence.height > agent->node.restart.height + 2 &&
