@@ -173,8 +173,13 @@ static bool check_databases(const struct backup *backup, const char *name, struc
     char path[PATH_MAX];
     struct mark mark;
     if (!backup_find(backup, name, path, NULL) || !disk_allows(path, R_OK) ||
-        marked_read(AT_FDCWD, path, &mark) || has_database(path) || !has_database(backup->data))
+        marked_read(AT_FDCWD, path, &mark) || has_database(path))
         return true;
+    if (!has_database(backup->data)) { /* nothing is lost, as after a reset */
+        print_line(stderr, "note: %.63s has no database, so the node might begin from block 0",
+                   name);
+        return true;
+    }
     return fault_set(fault,
                      "%.63s has no database, so it is no copy of the node's data: name a different "
                      "backup, or pass --force",

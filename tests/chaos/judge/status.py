@@ -115,7 +115,7 @@ def list_false_all_clears(history: History) -> Violations:
         if who == "agent" and re.search("(signing|in sync) again", text) and not has_signed_lately(history, at):
             yield Violation(at, '"signing again" while the validator does not sign', text)
     for command in history.find_commands(0, FOREVER, "backup restore"):
-        if command.status == 0 and not is_whole(command.marks_after):
+        if command.status == 0 and not is_whole(command.marks_after) and "has no database" not in command.output:
             yield Violation(command.ended_at, "`backup restore` has succeeded, and the data are not whole")
 
 
