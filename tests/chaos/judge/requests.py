@@ -1,4 +1,6 @@
 """Judges what becomes of the operator's requests: `can-restart` and `requests-end`."""
+from itertools import pairwise
+
 from ..history import FOREVER, Actor, Block, Command, Event, History, Status
 from ..network import BLOCK_S, JAIL_WINDOW, UPGRADE_NAME
 from .facts import (
@@ -108,7 +110,7 @@ def has_outcome(history: History, request: Command, until: float) -> bool:
 def has_signed_for_plan(history: History, since: float, until: float) -> bool:
     """Returns whether a plan without this validator's vote has brought it back into the set, with a node that was running before."""
     statuses = [status for status in history.statuses if since < status.at <= until]
-    for before, status in zip(statuses, statuses[1:]):
+    for before, status in pairwise(statuses):
         if "has not voted YES" in str(status.answer.get("concerns")):
             run = history.find_run(before.at)
             return run is not None and any(block.signed for block in history.find_blocks(before.at, min(run.ended_at, until)))
