@@ -228,6 +228,12 @@ static void reset_budget_if_jailed(struct agent *agent)
     record->counts_from = record->counted_at = agent_now();
 }
 
+bool guard_is_validator_paused(const struct agent *agent)
+{
+    return !settings_watches_only(agent->settings) && agent->core.memory.pause.n > 0 &&
+           agent->core.memory.entered.n == 0;
+}
+
 void guard_poll_budget(struct agent *agent)
 {
     struct guard_trial *trial = &agent->guard.trial;
@@ -236,7 +242,7 @@ void guard_poll_budget(struct agent *agent)
     if (record->stage == TRIAL_NONE)
         return;
     if (rests && record->rests_since.ms == 0) {
-        record->account.missed += trial->unseen;
+        record->account.missed += guard_is_validator_paused(agent) ? 0 : trial->unseen;
         record->rests_since = agent_now();
         guard_save_trial(agent);
     } else if (!rests && record->rests_since.ms != 0) {

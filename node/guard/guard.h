@@ -234,6 +234,8 @@ void guard_count_block(struct agent *agent, const struct view *view, struct heig
  * after jail. It also estimates the blocks that the agent has not seen, leaving out halts of the
  * chain. */
 void guard_poll_budget(struct agent *agent);
+/* Returns whether its turn has taken the validator out of the set, where it misses no blocks. */
+bool guard_is_validator_paused(const struct agent *agent);
 
 /* --- way_back.c --- */
 

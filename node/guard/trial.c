@@ -494,8 +494,7 @@ static struct verdict_sight gather_verdict_facts(struct agent *agent, const stru
     struct guard_trial *trial = &agent->guard.trial;
     const struct guard_progress *progress = &agent->guard.progress;
     bool answers = node->reachable && progress->answers;
-    bool is_paused = !settings_watches_only(agent->settings) && agent->core.memory.pause.n > 0 &&
-                     agent->core.memory.entered.n == 0;
+    bool is_paused = guard_is_validator_paused(agent);
     bool is_follower = agent_is_follower(agent);
     bool is_behind = guard_is_left_behind(agent) || (is_follower && guard_is_far_behind(agent));
     return (struct verdict_sight){
