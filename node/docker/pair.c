@@ -5,10 +5,13 @@
 
 #include "node/base/field.h"
 #include "node/base/json_value.h"
+#include "node/base/launch.h"
+#include "node/base/node_options.h"
 #include "node/docker/body.h"
 
 #define OFF "no"
 #define SHARED "container:"
+#define WORDS_MAX 1024 /* of a command or an environment */
 
 /* --- reading --- */
 
@@ -130,17 +133,24 @@ static void read_program(const json_t *top, struct docker_container *out)
         (void)snprintf(out->program, sizeof out->program, "%s", word);
 }
 
+/* Points `words` at the texts of a list, and ends them with NULL. */
+static void borrow_words(const json_t *list, char *words[WORDS_MAX + 1])
+{
+    size_t count = 0;
+    for (; count < json_array_size(list) && count < WORDS_MAX; count++)
+        words[count] = (char *)in_list(list, count);
+    words[count] = NULL;
+}
+
+/* Reads the flag, or else the variable that is named after out->program. */
 static void read_skipped_heights(const json_t *top, struct docker_container *out)
 {
-    static const char flag[] = "--unsafe-skip-upgrades";
-    const json_t *args = json_object_get(top, "Args");
-    for (size_t at = 0; at < json_array_size(args); at++) {
-        const char *word = in_list(args, at);
-        if (strcmp(word, flag) == 0)
-            (void)snprintf(out->skips, sizeof out->skips, "%s", in_list(args, at + 1));
-        else if (strncmp(word, flag, strlen(flag)) == 0 && word[strlen(flag)] == '=')
-            (void)snprintf(out->skips, sizeof out->skips, "%s", word + strlen(flag) + 1);
-    }
+    char *args[WORDS_MAX + 1], *environment[WORDS_MAX + 1], heights[NODE_CONFIG_VALUE_MAX];
+    borrow_words(json_object_get(top, "Args"), args);
+    borrow_words(json_object_get(json_object_get(top, "Config"), "Env"), environment);
+    if (node_options_find_in_command(launch_base_name(out->program), args, environment,
+                                     "unsafe-skip-upgrades", heights))
+        (void)snprintf(out->skips, sizeof out->skips, "%.199s", heights);
 }
 
 static void read_user(const json_t *top, struct docker_container *out)

@@ -621,6 +621,32 @@ static void a_binary_on_a_volume_lasts_between_runs(void **state)
     assert_true(is_binary_lasting(&inside, 600, DOCKER_PROCESS_RUNS));
 }
 
+static void assert_skips(const char *flag, const char *variable, const char *heights)
+{
+    struct docker_container seen;
+    struct fault fault;
+    json_t *body =
+        parse("{\"Id\":\"aa\",\"Image\":\"sha256:bb\",\"RestartCount\":0,\"Path\":\"/bin/simd\","
+              "\"HostConfig\":{\"AutoRemove\":false,"
+              "\"RestartPolicy\":{\"Name\":\"no\",\"MaximumRetryCount\":0}},"
+              "\"State\":{\"Running\":false,\"Paused\":false,\"Restarting\":false,"
+              "\"ExitCode\":0,\"Error\":\"\",\"StartedAt\":\"0001-\"}}");
+    json_object_set_new(body, "Args", json_pack("[s, s]", "start", flag));
+    json_object_set_new(body, "Config",
+                        json_pack("{s:s, s:[s]}", "Image", "simd", "Env", variable));
+    assert_true(docker_container_read(body, &seen, &fault));
+    assert_string_equal(seen.skips, heights);
+    json_decref(body);
+}
+
+static void a_stopped_container_skips_upgrades_by_flag_or_variable(void **state)
+{
+    (void)state;
+    assert_skips("--unsafe-skip-upgrades=7,9", "SIMD_UNSAFE_SKIP_UPGRADES=8", "7,9");
+    assert_skips("--trace", "SIMD_UNSAFE_SKIP_UPGRADES=8", "8");
+    assert_skips("--trace", "GAIAD_UNSAFE_SKIP_UPGRADES=8", "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -637,6 +663,7 @@ int main(void)
         cmocka_unit_test(defaults_of_the_old_image_do_not_stay),
         cmocka_unit_test(entry_points),
         cmocka_unit_test(a_binary_on_a_volume_lasts_between_runs),
+        cmocka_unit_test(a_stopped_container_skips_upgrades_by_flag_or_variable),
         cmocka_unit_test(volumes_and_links),
         cmocka_unit_test(endpoints),
         cmocka_unit_test(networks),
