@@ -167,8 +167,9 @@ static bool is_step_being_retried(const struct agent *agent)
 static const char *explain_turn_delay(const struct agent *agent,
                                       const struct validator_status *status)
 {
+    const char *progress = agent->node.step != STEP_NONE ? agent->node.text : "";
     const char *const texts[] = {status->why.code ? status->why.sentence : "", agent->node.trouble,
-                                 agent->node.failure, agent->node.text};
+                                 agent->node.failure, progress};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         if (*texts[i])
             return texts[i];
