@@ -143,6 +143,20 @@ class Commands(unittest.TestCase):
                 self.assertIn("ended reinit ok", tool.step("reinit"))
             self.assertEqual(world.called(), ["stop", "reinit"])
 
+    def test_that_stop_can_fail_only_if_no_node_holds_the_databases(self):
+        """`pkill` and the like fail when they find nothing to stop."""
+        for locking, end, called in ((fcntl.LOCK_EX, "failed", ["stop"]), (fcntl.LOCK_UN, "ok", ["stop", "reinit"])):
+            with self.subTest(end), World() as world:
+                (world.home / "data/state.db").mkdir(parents=True)
+                world.agent.chmod(0o700)
+                stop = world.script("stop", "exit 1")
+                tool = world.commands(f"--process-home={world.home}", "--process-backups=0", f"--command-stop={stop}")
+                tool.ask("aim v2", "aimed")
+                with open(world.home / "data/state.db/LOCK", "w", encoding="ascii") as lock:
+                    fcntl.flock(lock, locking)
+                    self.assertIn(f"ended reinit {end}", tool.step("reinit"))
+                self.assertEqual(world.called(), called)
+
     def test_a_program_that_holds_the_databases_only_delays_the_start(self):
         """Without an installation it is a stranger. After one it is taken for the node, until it exits."""
         for steps, said in ((["stop"], "progress it is not started"), (["stop", "reinit"], "changed starting")):
