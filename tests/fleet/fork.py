@@ -44,6 +44,7 @@ AHEAD_S = 80  # the agents look at the plan every 30 s
 SLOW_S = 20  # the time to read a large state; longer than an agent waits for blocks
 TRIAL = 60
 STILL_S = 5  # the longest gap between blocks: a round without its proposer, plus slack for this machine
+KILLED_RESTART_S = 25  # a new agent listens for a second signer for 20 s (coord/key.h), and then repeats the restart
 
 
 class ForkHost(Host):
@@ -422,15 +423,18 @@ def send_transfer(host: ForkHost, chain_id: str) -> int:
 
 def assert_transfers_accepted(fleet: ForkFleet, chain_id: str, still_s: float = STILL_S) -> None:
     """Asserts that every node accepts a transfer, and that the restarts for that never stopped the chain for `still_s`
-    seconds."""
+    seconds. While a turn leaves a set of three, the chain has to wait for a restart (coord/reopen.h)."""
     wait_for_open_mempools(fleet.hosts)
     for host in fleet.hosts:
         send_transfer(host, chain_id)
     times = [unix(ask(fleet.url(0), "block", height=str(height))["block"]["header"]["time"])
              for height in range(TRIAL + 1, fleet.hosts[0].seen()[1])]
-    longest = max(later - earlier for earlier, later in itertools.pairwise(times))
-    assert longest < still_s, f"the chain stood for {longest:.1f} s while nodes were started once more"
-    print(f"all take transactions again, and no block came more than {longest:.1f} s after the one before", flush=True)
+    gaps = [later - earlier for earlier, later in itertools.pairwise(times)]
+    for height, gap in enumerate(gaps, TRIAL + 1):
+        needs_all = gap >= still_s and int(ask(fleet.url(0), "validators", height=str(height))["total"]) <= 3
+        limit = still_s + (KILLED_RESTART_S if needs_all else 0)
+        assert gap < limit, f"the chain stood for {gap:.1f} s at block {height} while nodes were started once more"
+    print(f"all take transactions again, and no block came more than {max(gaps):.1f} s after the one before", flush=True)
 
 
 def wait_for_attempt(host: ForkHost, attempt: int) -> dict[str, Any]:
