@@ -17,6 +17,7 @@ Parts, all by default:
 """
 import argparse
 import json
+import math
 import os
 import statistics
 import subprocess
@@ -179,7 +180,7 @@ def latency(bench):
                 way = args + ["--epoch-blocks", str(w)]
                 lapsed = bench.median("draw", way, "permits_unused", seeds)
                 done = bench.median("draw", way, "done", seeds)
-                makespan = bench.median("draw", way, seeds=seeds)
+                makespan = statistics.median(row["makespan_s"] or math.inf for row in bench.rows("draw", way, seeds))
                 text = f"{makespan:.0f}" if done == 100 else f"{done:.0f} done"
                 cells.append(text + (f" ({lapsed:.0f})" if lapsed else ""))
             rows.append([f"{block_s} s", f"{median_ms} ms"] + cells)

@@ -94,8 +94,8 @@ def describe_failed_upgrade(place: Place, way: str) -> str:
         program.unlink()
         program.write_text("#!/bin/sh\nexit 1\n")
         program.chmod(0o700)
-        height = fleet.net.schedule()
-        poll(lambda: fleet.net.height() >= height, "the height comes", PATIENCE_S)
+        fleet.net.schedule()
+        poll((host.tree / "data" / "upgrade-info.json").exists, "the height comes", PATIENCE_S)
         time.sleep(FAILED_S)
         current = host.tree / "cosmovisor" / "current"
         return " | ".join([
