@@ -421,9 +421,9 @@ def send_transfer(host: ForkHost, chain_id: str) -> int:
     return int(done["height"])
 
 
-def assert_transfers_accepted(fleet: ForkFleet, chain_id: str, still_s: float = STILL_S) -> None:
+def assert_transfers_accepted(fleet: ForkFleet, chain_id: str, still_s: float = STILL_S, restart_s: float = 0) -> None:
     """Asserts that every node accepts a transfer, and that the restarts for that never stopped the chain for `still_s`
-    seconds. While a turn leaves a set of three, the chain has to wait for a restart (coord/reopen.h)."""
+    seconds. While a turn leaves a set of three, the chain can wait `restart_s` longer (coord/reopen.h)."""
     wait_for_open_mempools(fleet.hosts)
     for host in fleet.hosts:
         send_transfer(host, chain_id)
@@ -432,9 +432,9 @@ def assert_transfers_accepted(fleet: ForkFleet, chain_id: str, still_s: float = 
     gaps = [later - earlier for earlier, later in itertools.pairwise(times)]
     for height, gap in enumerate(gaps, TRIAL + 1):
         needs_all = gap >= still_s and int(ask(fleet.url(0), "validators", height=str(height))["total"]) <= 3
-        limit = still_s + (KILLED_RESTART_S if needs_all else 0)
+        limit = still_s + (restart_s if needs_all else 0)
         assert gap < limit, f"the chain stood for {gap:.1f} s at block {height} while nodes were started once more"
-    print(f"all take transactions again, and no block came more than {max(gaps):.1f} s after the one before", flush=True)
+    print(f"all take transactions again, and no block came more than {max(gaps):.1f} s after the previous one", flush=True)
 
 
 def wait_for_attempt(host: ForkHost, attempt: int) -> dict[str, Any]:
@@ -466,7 +466,7 @@ def quiet(fleet: ForkFleet, kills: int) -> None:
     hit_in_turn.signal(signal.SIGKILL)
     kill_at_random(fleet, kills)
     edited.wait_done()
-    assert_transfers_accepted(fleet, "fork-2")
+    assert_transfers_accepted(fleet, "fork-2", restart_s=KILLED_RESTART_S)
     fleet.wait_all_sign()
 
 
