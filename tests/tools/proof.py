@@ -76,10 +76,10 @@ def searched():
     return {name: function for file in SEARCH for name, function in checkers(f"tests/model/{file}").items()}
 
 
-HEAD = """# What is proven, and how
+HEAD = """# What is checked, and how
 
-For an operator: stagger does not take down more validators than the chain can spare, does not stop a node that the chain still counts on, and
-leaves no validator paused. [coord/README.md](../coord/README.md#invariants) says this exactly, as invariants. `python3 -m tests.tools.proof` writes this
+For an operator: stagger does not take down more validators than the chain can spare. On KIRA and DCL it stops a node only once the chain no longer
+counts on it, and leaves no validator paused. A Cosmos validator cannot leave the set, so it misses blocks during its turn. [coord/README.md](../coord/README.md#invariants) says this exactly, as invariants. `python3 -m tests.tools.proof` writes this
 page.
 
 - **Simulator:** `sim/world/checks.c` checks every invariant after every step and every block.
@@ -109,7 +109,10 @@ GROUP = """
 HOST = """
 ## The agent's host
 
-The [chaos test](chaos/README.md) runs the real program on real files, and `tests/chaos/judge/` judges it. `host_search` explores the pure
+The [chaos test](chaos/README.md) runs the real program on real files, and `tests/chaos/judge/` judges it. It samples stories, and proves
+nothing: about one new story in a hundred fails. Where the last column is empty, no broken variant shows that the check would notice a fault.
+
+`host_search` explores the pure
 decisions about a start, about a spare with the key and about a new version, and notices all {host} broken variants of them. For `no-more-rights`,
 `tests/cli/test_root_rights.py` also types every command as root in a hostile home.
 
@@ -119,7 +122,7 @@ decisions about a start, about a spare with the key and about a new version, and
 RUNS = """
 ## Runs with random faults
 
-{runs:,} runs had no violation, and every validator that could return did. "Too late" are upgrades to a version that breaks in the second half of its
+{runs:,} runs of commit 239a5b4e had no violation, and every validator that could return did. "Too late" are upgrades to a version that breaks in the second half of its
 trial, where no agent can give it up any more ([coord/UPGRADE.md](../coord/UPGRADE.md#5-what-can-still-keep-the-chain-halted)). `tests/tools/sweeps.py` runs them;
 each row has the seeds from 1.
 
