@@ -14,6 +14,7 @@ add_library(stagger_coord STATIC
     follower.c
     group.c
     key.c
+    key_history.c
     lots.c
     member.c
     open.c
@@ -28,6 +29,7 @@ add_library(stagger_coord STATIC
     sentence.c
     settle.c
     silent.c
+    source.c
     start.c
     turn.c
     turn_change.c

@@ -13,7 +13,8 @@
  *     a sentry is in state sync       for ALARM_STATE_SYNC_MS
  *
  * When an excuse ends, the node has the same minute to give evidence. On a chain that idles, blocks
- * are counted instead of timed, for as long as the next empty block is not overdue.
+ * are counted instead of timed, for as long as the next empty block is not overdue and the node
+ * has peers.
  *
  * Example: blocks take 6 s, and the node hangs at 12:00:00. The alarm rings at 12:01:00. A turn that
  * is planned for two minutes and begins at 12:00:30 would put that off until 12:03:30. */
@@ -53,6 +54,8 @@ struct alarm_facts {
     int64_t step_ms;      /* an upgrade's step in progress has begun, or shown progress */
     bool is_migrating;    /* an upgrade's version works, and has not opened its RPC */
     bool is_upgrade_past; /* someone has blocks from after the upgrade's halt */
+
+    int64_t alone_ms; /* for so long the node has had no peers; 0: it has some, or needs none */
 };
 
 enum alarm_answer {

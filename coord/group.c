@@ -92,23 +92,28 @@ static bool spans_trial(const struct group_watch *group, const struct group_memb
     return instant_since(member->look.asked, since) >= group->terms.trial_ms;
 }
 
-static void note_first_fall(struct group_member *member)
+/* Notes the fall that a request has to heed. One that comes long after the member was steady does not
+ * count, or a node that keeps crashing would hold up every version. */
+static void note_fall(const struct group_watch *group, struct group_member *member)
 {
+    if (member->fell.ms == 0)
+        member->version_before = member->version;
+    else if (instant_since(member->look.answered, member->doubted) >= group->terms.lost_ms)
+        return;
     member->went_down = member->look.answered;
-    member->version_before = member->version;
+    member->version_at_fall = member->version;
 }
 
 /* Takes note of a member that goes down again before it is steady. Only a closed port counts, as a
  * node that is starting can be slow to answer. */
-static void track_falls(struct group_member *member)
+static void track_falls(const struct group_watch *group, struct group_member *member)
 {
     if (member->health == GROUP_CLOSED && member->was_open) {
         if (member->is_cut) /* however long it has lacked its link, this can be a version's work */
             member->doubted = member->look.answered;
         if (member->fell.ms != 0)
             member->relapse = (struct group_relapse){member->fell, member->doubted};
-        else
-            note_first_fall(member);
+        note_fall(group, member);
         member->fell = member->look.answered;
     }
     if (member->doubted.ms == INSTANT_NEVER.ms)
@@ -137,7 +142,7 @@ void group_see_member(struct group_watch *group, uint32_t index, const struct gr
         member->doubted = INSTANT_NEVER;
     else if (member->doubted.ms == INSTANT_NEVER.ms)
         member->doubted = look->answered;
-    track_falls(member);
+    track_falls(group, member);
 }
 
 /* A validator that has only just started has not dialled its peers yet, and shows nothing. */
@@ -165,7 +170,9 @@ bool group_has_returned_unchanged(const struct group_watch *group, uint32_t inde
 {
     const struct group_member *member = &group->members[index];
     return index != group->self && member->went_down.ms > since.ms && has_answered(member) &&
-           member->version != 0 && member->version == member->version_before;
+           member->version != 0 &&
+           (member->version == member->version_before ||
+            member->version == member->version_at_fall);
 }
 
 static bool is_recent(const struct group_watch *group, const struct group_member *member,
@@ -321,7 +328,8 @@ static bool find_unchanged(const struct group_watch *group, const struct group_r
         if (group->members[i].lacks_target &&
             group_has_returned_unchanged(group, i, request->repeated))
             return name_obstacle(answer, GROUP_WAIT_UNCHANGED, i);
-    return false;
+    return request->installs && request->is_held_back &&
+           name_obstacle(answer, GROUP_WAIT_UNCHANGED, request->held_back_by);
 }
 
 static bool name_member_on_trial(const struct group_watch *group,

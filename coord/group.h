@@ -75,11 +75,13 @@ struct group_member {
     struct instant fell;          /* its port last closed, if it has not been steady since; 0: no */
     struct group_relapse relapse; /* the latest */
     bool was_open;                /* it has answered since its port was last closed */
-    struct instant went_down;     /* its port first closed since it was steady; 0: never */
-    uint64_t version_before;      /* that */
+    struct instant went_down;     /* its port last closed, unless it keeps crashing; 0: never */
+    uint64_t version_before;      /* its port first closed since it was steady */
     /* group_see_links() sets these. */
     uint32_t had_peers; /* of a validator, at any time */
     bool is_cut;        /* a sentry that such a validator has lost */
+    /* group_see_member() sets this too. */
+    uint64_t version_at_fall; /* when its port closed at `went_down` */
 };
 
 struct group_watch {
@@ -125,6 +127,9 @@ struct group_request {
      * unhealthy node only if it was asked for since. Earlier releases keep no order. */
     bool keeps_order;
     struct instant mute_since;
+    /* A member was seen to give this version up, perhaps by an earlier agent. That lasts until the operator asks again. */
+    bool is_held_back;
+    uint32_t held_back_by;
 };
 
 enum group_reason {

@@ -1,5 +1,5 @@
 /* Does the validator's key sign on a different host? Two nodes with one key cost the validator its stake, and it can never return. These
- * rules give start_decide() (start.h) its facts for the invariant `one-signer`.
+ * rules give start_decide() (start.h) its facts for the invariant `one-signer`. key_history.h applies them to each signature.
  *
  * A node writes its signing state before it sends a signature. So a signature in a block that is above that state was made elsewhere:
  *
@@ -40,7 +40,7 @@ struct key_own {
     struct instant down_since; /* and since this time at the latest */
     struct instant
         settled_until; /* the operator or a restart of the network has settled all earlier signatures */
-    /* The agent's latest start of the node, and the state then. The time is 0 if there was none, or that state was not known. */
+    /* A start of the node, and the state then; the time is 0 for none. The agent has the notes of key_history.h in their place. */
     struct instant started;
     struct signing_point state_at_start;
 };
@@ -51,7 +51,7 @@ bool key_is_foreign(const struct key_own *own, struct key_signature signature);
 /* What the nodes that the agent can ask have shown, apart from its own. */
 struct key_sight {
     bool has_sources;     /* there are such nodes */
-    bool has_answer;      /* one has shown its latest blocks */
+    bool has_answer;      /* one that is a witness (source.h) has shown its latest blocks */
     bool is_answer_due;   /* one is being asked, and has said nothing lately */
     bool is_unasked;      /* one has neither answered nor failed yet */
     bool is_signing_now;  /* the key is in the latest blocks, and they are new */

@@ -19,6 +19,7 @@ static const char *const explanations[BECAUSE_COUNT] = {
     [BECAUSE_NODE_IS_STUCK] = "nothing else would restart the node",
     [BECAUSE_START_IS_OWED] = "the agent has stopped the node",
     [BECAUSE_NOTHING_IS_ASKED] = "nothing is asked of the node",
+    [BECAUSE_KEY_SIGNS_ELSEWHERE] = "its key has signed elsewhere",
 };
 
 const char *owner_explain(enum owner_reason reason)
@@ -141,6 +142,17 @@ static struct owner_action begin_change(struct owner_record *record,
     record->doing = (struct owner_change){
         .cause = cause, .goal = goal, .steps_left = list_steps(record, sight, goal)};
     return begin_next_step(record, get_reason(cause));
+}
+
+/* --- rule 0: a second signer --- */
+
+/* The kill waits for no step. A restart follows it, so that the node's supervisor leaves it down and a
+ * start in progress yields. That restart's own start waits at the gate until the key is released. */
+static struct owner_action kill_second_signer(struct owner_record *record)
+{
+    if (record->doing.step != OWNER_STOP)
+        record->wanted[CAUSE_RESTART] = WANT_STOP;
+    return (struct owner_action){OWNER_KILL, BECAUSE_KEY_SIGNS_ELSEWHERE};
 }
 
 /* --- rule 1: a step in progress --- */
@@ -285,11 +297,17 @@ static struct owner_action apply_rules(struct owner_record *record, const struct
 {
     enum owner_cause cause = record->doing.cause;
     bool ladder_asks = record->wanted[CAUSE_LADDER] != WANT_NOTHING;
+    if (sight->is_second_signer)
+        return kill_second_signer(record);
     if (record->doing.step != OWNER_NO_STEP)
         return decide_during_step(record, sight);
     if (cause != CAUSE_NONE && !ladder_asks)
         return begin_next_step(record, get_reason(cause));
     record->doing = (struct owner_change){.cause = CAUSE_NONE};
+    if (sight->signs_elsewhere && record->wanted[CAUSE_RESTART] != WANT_NOTHING) {
+        record->owes_start = true;
+        return begin_change(record, sight, CAUSE_RESTART);
+    }
     if (sight->ladder != OWNER_LADDER_AWAY)
         return decide_for_ladder(record, sight);
     bool must_wait = is_held_down(record, sight) && !sight->runs;
@@ -303,7 +321,7 @@ struct owner_action owner_decide(struct owner_record *record, const struct owner
         record->wanted[CAUSE_TURN] = WANT_NOTHING; /* the turn has dropped that step since */
     record->is_lent &= sight->is_in_maintenance;
     const struct owner_action action = apply_rules(record, sight);
-    if (action.verb != OWNER_END_REQUESTS)
+    if (action.verb != OWNER_END_REQUESTS && action.verb != OWNER_KILL)
         record->wanted[CAUSE_HEIGHT] = record->wanted[CAUSE_SETTING] = WANT_NOTHING;
     return action;
 }

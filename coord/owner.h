@@ -1,7 +1,7 @@
 /* The owner of the node: the one function that decides what happens to the node next, and says why.
  * HOST.md has its rules, in their order.
  *
- *     turn, ladder, height,                           +--> BEGIN a step, or INTERRUPT it
+ *     turn, ladder, height,                           +--> KILL; BEGIN a step, or INTERRUPT it
  *     restart, setting --- owner_ask() --> record     +--> END_REQUESTS of an earlier era
  *                                            |        |
  *     the node, the turn, the ladder --> sight --> owner_decide() --> KEEP_UP, LEAVE_ALONE, WAIT
@@ -105,6 +105,9 @@ struct owner_sight {
     enum owner_ladder ladder;
     bool is_return;            /* the attempt runs the previous version */
     bool has_attempts_version; /* that is installed */
+    /* the key */
+    bool signs_elsewhere;  /* it has, and the operator has not released it */
+    bool is_second_signer; /* and the node runs, and was not killed a moment ago */
 };
 
 enum owner_verb {
@@ -114,6 +117,7 @@ enum owner_verb {
     OWNER_END_REQUESTS, /* those of an earlier era, with requests_end_outdated() */
     OWNER_KEEP_UP,      /* a driver that is the node's parent starts it whenever it is down */
     OWNER_LEAVE_ALONE,  /* nothing starts it */
+    OWNER_KILL,         /* it ends now, whatever step is in progress; then ask again */
 };
 
 enum owner_reason {
@@ -130,6 +134,7 @@ enum owner_reason {
     BECAUSE_NODE_IS_STUCK,
     BECAUSE_START_IS_OWED,
     BECAUSE_NOTHING_IS_ASKED,
+    BECAUSE_KEY_SIGNS_ELSEWHERE,
     BECAUSE_COUNT,
 };
 

@@ -35,6 +35,8 @@ enum start_answer start_decide(const struct start_facts *facts)
         return START_NOT_ON_DATA_IN_USE;
     if (facts->signs_elsewhere)
         return START_NOT_AS_SECOND_SIGNER;
+    if (facts->has_left_its_state)
+        return START_NOT_WITH_LEFT_STATE;
     if (facts->is_change_unfinished)
         return START_NOT_ON_A_MIXTURE;
     if (facts->is_at_halt_height)

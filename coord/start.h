@@ -49,6 +49,8 @@ struct start_facts {
     struct signing_facts signing;
     bool signs_elsewhere; /* its local key has, and the operator has not released the node since */
     bool awaits_evidence; /* other nodes are being asked about that */
+    /* Its key has signed while its signing state stood still, and the operator has not released the node since. */
+    bool has_left_its_state;
 };
 
 enum start_answer {
@@ -65,6 +67,7 @@ enum start_answer {
     START_NOT_YET,
     START_NOT_AS_SECOND_SIGNER,
     START_NOT_BEFORE_EVIDENCE,
+    START_NOT_WITH_LEFT_STATE,
 };
 
 /* Returns whether the node can start now and with which signing state, or the first reason

@@ -312,8 +312,10 @@ add_library(stagger_node STATIC
     guard/cause.c
     guard/guard.c
     guard/key.c
+    guard/key_reading.c
     guard/key_record.c
     guard/key_scan.c
+    guard/key_start.c
     guard/maintenance.c
     guard/progress.c
     guard/signing.c
@@ -423,6 +425,7 @@ add_library(stagger_node STATIC
     setup/tighten.c
     setup/unit.c
     setup/unit_links.c
+    state/damage.c
     state/log.c
     state/permit.c
     state/queries.c
@@ -439,6 +442,7 @@ add_library(stagger_node STATIC
     status/concern.c
     status/concern_agreed.c
     status/concern_alarm.c
+    status/concern_care.c
     status/concern_down.c
     status/concern_follower.c
     status/concern_group.c
@@ -508,6 +512,7 @@ add_library(stagger_node STATIC
     upgrade/target.c
     upgrade/era.c
     upgrade/binary_groups.c
+    upgrade/missed_fork.c
     upgrade/readiness.c
     upgrade/report.c
     upgrade/halt_follow.c

@@ -8,6 +8,7 @@
 #include "node/agent/desk.h"
 #include "node/agent/host.h"
 #include "node/agent/internal.h"
+#include "node/state/damage.h"
 #include "node/state/permit.h"
 #include "node/agent/peers.h"
 #include "node/agent/role.h"
@@ -135,6 +136,8 @@ static void on_beat(void *owner)
     guard_poll(agent);
     if (agent->life.suspended) /* the guard judges nothing then, but the alarm needs the heights */
         guard_poll_progress(agent);
+    agent_poll_key_mark(agent);
+    agent_resume_key_releases(agent);
     agent_role_poll(agent);
     restart_for_signing(agent);
     agent_chain_beat(agent);
@@ -272,10 +275,11 @@ static bool open_all(struct agent *agent, struct fault *fault)
         !agent_rollcall_start(agent, fault) || !agent_control_start(agent, fault) ||
         !agent_web_start(agent, fault))
         return false;
+    damage_check_records(agent);
     agent_load_record(agent);
     agent_notifications_start(agent);
     agent_host_start(agent);
-    return guard_open(agent, agent_stop_second_signer, fault) && upgrade_create(agent, fault) &&
+    return guard_open(agent, fault) && upgrade_create(agent, fault) &&
            agent_open_known(agent, fault);
 }
 

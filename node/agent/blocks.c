@@ -143,6 +143,11 @@ static void on_block(void *owner, const struct feed *feed, struct height height)
     agent_changed(agent);
 }
 
+static void on_commit(void *owner, const struct feed_commit *commit)
+{
+    guard_take_commit(owner, commit);
+}
+
 static void on_own_changed(void *owner, const struct feed *feed)
 {
     (void)feed;
@@ -174,6 +179,7 @@ static bool start_feed(struct agent *agent, const struct charter *charter, struc
         .owner = agent,
         .progress = on_progress,
         .note = on_note,
+        .commit = on_commit,
         .block = on_block,
         .done = on_done,
         .begun = on_begun,

@@ -98,7 +98,8 @@ static void self_beat(struct agent *agent, int64_t now_ms)
 {
     struct coord_self own = agent->core.own;
     /* who cannot pay is asked more often whether coins have come, and who has left the set by no pause why that is */
-    bool lost = settings_watches_only(agent->settings) && !agent_in_set(agent);
+    bool lost = settings_watches_only(agent->settings) &&
+                (!agent_in_set(agent) || own.status == COORD_JAILED);
     /* The budget of a turn is taken from the chain's count of missed blocks, so that count has to be recent. */
     bool awaits_turn = settings_watches_only(agent->settings) &&
                        agent->core.memory.errand == ERRAND_REBOOT &&

@@ -80,7 +80,8 @@ bool agent_control_start(struct agent *agent, struct fault *fault)
     agent->desk = calloc(1, sizeof *agent->desk);
     assert(agent->desk);
     agent->desk->control = control_create(&config, fault);
-    return agent->desk->control != NULL;
+    return agent->desk->control != NULL &&
+           wake_open(&agent->desk->naming, agent->loop, agent_await_version_name, agent, fault);
 }
 
 void agent_control_stop(struct agent *agent)
@@ -90,6 +91,7 @@ void agent_control_stop(struct agent *agent)
     agent_wait_end(agent);
     backup_run_stop(&agent->desk->measuring);
     backup_run_await_stopped();
+    wake_destroy(&agent->desk->naming);
     control_destroy(&agent->desk->control);
     free(agent->desk);
     agent->desk = NULL;

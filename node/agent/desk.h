@@ -19,6 +19,7 @@
 #include "node/state/state.h"
 #include "node/status/status.h"
 #include "node/control/control.h"
+#include "node/group/group.h"
 
 enum agent_question {
     ASK_STATUS,
@@ -72,6 +73,7 @@ struct agent_request {
     bool dry_run;
     bool brings_file;    /* in a dry run: the target's binary would be put in place first */
     bool takes_way_back; /* it undoes a patch after its trial */
+    bool keeps_key;      /* an unpause that is about the host, and says nothing about the key */
 };
 
 extern const char *const agent_upgrade_words[]; /* for upgrade_command() */
@@ -99,6 +101,9 @@ struct agent_waiter {
     enum coord_command own; /* this one */
     bool awaits_restart;    /* that was carried out without a turn (restart.h) */
     struct request request; /* of its `reboot`, as last seen; id 0: none */
+    /* Of an `unpause` that waits for quiet blocks before it releases the key: when it came; otherwise 0. */
+    struct instant releases_since;
+    bool is_forced;
     struct agent_shown shown;
 };
 
@@ -110,6 +115,8 @@ struct agent_desk {
     bool check_open;
     bool check_own; /* for the agent itself */
     struct agent_request reboot;
+    struct wake *naming; /* while its binary is asked for its version */
+    enum group_telling telling;
     struct backup_run *measuring; /* the room, for a dry run */
 };
 
@@ -148,16 +155,21 @@ json_t *agent_choose_signing_state(struct agent *agent, enum signing_choice choi
 
 /* --- key.c: while the node's key signs elsewhere --- */
 
-/* Stops the node if it runs. Its next start waits at the start gate. */
-void agent_stop_second_signer(struct agent *agent);
 /* Returns whether the request, if an operator types it, asks that the node can start again. */
 bool agent_is_key_release(const struct agent *agent, const struct agent_request *request);
 /* Returns the JSON refusal of such a request, or NULL. */
 json_t *agent_refuse_key_release(const struct agent *agent, const struct agent_request *request);
-/* Returns whether the node's start is all that such a request needs, so that the core need not hear of it. */
-bool agent_is_release_enough(const struct agent *agent, const struct agent_request *request);
+/* Returns the JSON refusal of any other request of the operator's that would start the node, or NULL. */
+json_t *agent_refuse_while_key_is_held(const struct agent *agent,
+                                       const struct agent_request *request);
+/* Returns whether a release that was asked for at this time only lacks quiet blocks, and no foreign signature is dated after it. */
+bool agent_waits_for_quiet_key(const struct agent *agent, bool is_forced, struct instant since);
+/* Returns whether the node's start is all that a release needs, so that the core need not hear of it. */
+bool agent_is_release_enough(const struct agent *agent);
 /* Lets the node start again. */
 void agent_release_key(struct agent *agent);
+/* Takes the removal of the file `signs-elsewhere` as `unpause --force --wait`. Call it each second. */
+void agent_poll_key_mark(struct agent *agent);
 
 /* --- operator.c --- */
 
@@ -165,10 +177,15 @@ void agent_release_key(struct agent *agent);
 void agent_operator(struct agent *agent, struct control_client *client,
                     const struct agent_request *request);
 
+/* Carries out or refuses each `unpause --wait` that no longer waits for quiet blocks. Call it each second. */
+void agent_resume_key_releases(struct agent *agent);
+
 /* Returns the answer. NULL: it is a reboot, whose target is looked at first; then the client is answered. Without one it is a part of the
  * agent that speaks for the operator, and what stands against the reboot goes to the log. */
 json_t *agent_order(struct agent *agent, struct control_client *client,
                     const struct agent_request *request);
+
+void agent_await_version_name(void *agent); /* for the timer desk->naming */
 
 /* Takes the place for the one request that is being checked. Returns a JSON refusal if it is taken. */
 json_t *agent_open_check(struct agent *agent, struct control_client *client,

@@ -1,71 +1,93 @@
-/* Keeps the node down while its key signs elsewhere, and lets the operator release it (coord/key.h). The start gate covers the agent's own
- * starts. This file stops a node that runs all the same: systemd or Docker has started it, or the evidence has come late. */
+/* Lets the operator release a node whose key has signed elsewhere (coord/key.h). The owner ends such a node, and the start gate keeps it
+ * down. Only `unpause` releases it, or the removal of the file `signs-elsewhere`. */
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
 #include "node/agent/restart.h"
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
 
-#define STOP_AGAIN_MS 5000 /* if a stop has had no effect */
-
-/* A driver that only runs commands does not learn that someone else has started the node. */
-static bool does_node_run(const struct agent *agent)
-{
-    return agent->guard.progress.answers || guard_is_node_seen_running(agent);
-}
-
-static bool can_restart_node(const struct agent *agent)
-{
-    return agent->runtime && runtime_traits(agent->runtime)->starts &&
-           agent->node.step == STEP_NONE && !agent_upgrade_has_node(agent);
-}
-
-void agent_stop_second_signer(struct agent *agent)
-{
-    int64_t *stopped_ms = &agent->guard.key.stopped_ms;
-    bool is_start_waiting = agent->node.step == STEP_START && !agent_upgrade_has_node(agent) &&
-                            agent->guard.answer == START_NOT_AS_SECOND_SIGNER;
-    if (!(can_restart_node(agent) || is_start_waiting) || !does_node_run(agent) ||
-        (*stopped_ms != 0 && zclock_mono() - *stopped_ms < STOP_AGAIN_MS))
-        return;
-    *stopped_ms = zclock_mono();
-    agent_say(agent, LEVEL_UNUSUAL,
-              "the node is stopped at once, so that its key does not sign twice");
-    restart_node(agent);
-}
-
-/* --- the operator's word --- */
+#define CODE "signs-elsewhere"
 
 bool agent_is_key_release(const struct agent *agent, const struct agent_request *request)
 {
-    return guard_signs_elsewhere(agent) &&
-           (request->question == ASK_UNPAUSE || request->question == ASK_REBOOT);
+    return guard_awaits_key_release(agent) && request->question == ASK_UNPAUSE &&
+           !request->keeps_key;
+}
+
+json_t *agent_refuse_while_key_is_held(const struct agent *agent,
+                                       const struct agent_request *request)
+{
+    bool would_start = request->question == ASK_REBOOT || request->keeps_key;
+    if (!would_start || request->owner != REQUEST_OF_OPERATOR || !guard_awaits_key_release(agent))
+        return NULL;
+    return json_refusal(COMMAND_REFUSED, CODE, "this does not start the node: %s",
+                        status_advise_on_key(agent).text);
+}
+
+static enum key_release judge_release(const struct agent *agent, bool is_forced)
+{
+    const struct key_sight sight = guard_get_key_sight(agent);
+    return guard_signs_elsewhere(agent) ? key_judge_release(&sight, is_forced) : KEY_RELEASED;
+}
+
+static json_t *refuse_release(const struct agent *agent, enum key_release release)
+{
+    return json_refusal(COMMAND_REFUSED, CODE, "the node is not started: %s",
+                        status_explain_key(agent, release).text);
 }
 
 json_t *agent_refuse_key_release(const struct agent *agent, const struct agent_request *request)
 {
-    const struct key_sight sight = guard_get_key_sight(agent);
-    /* Next to a version, --force is meant for that, and must not let a second host sign. */
-    enum key_release release = key_judge_release(&sight, request->force && !*request->target);
-    if (release == KEY_RELEASED)
-        return NULL;
-    return json_refusal(COMMAND_REFUSED, "signs-elsewhere", "the node is not started: %s",
-                        status_explain_key(agent, release).text);
+    enum key_release release = judge_release(agent, request->force);
+    return release == KEY_RELEASED ? NULL : refuse_release(agent, release);
 }
 
-bool agent_is_release_enough(const struct agent *agent, const struct agent_request *request)
+static bool has_signed_elsewhere_since(const struct agent *agent, struct instant since)
 {
-    if (request->question == ASK_REBOOT)
-        return !*request->target && !agent_is_in_maintenance(agent);
+    return guard_signs_elsewhere(agent) && agent->guard.key.evidence.signature.time.ms > since.ms;
+}
+
+bool agent_waits_for_quiet_key(const struct agent *agent, bool is_forced, struct instant since)
+{
+    return judge_release(agent, is_forced) == KEY_NOT_QUIET &&
+           !has_signed_elsewhere_since(agent, since);
+}
+
+bool agent_is_release_enough(const struct agent *agent)
+{
     return agent->life.suspended || !agent_hears_commands(agent) ||
            agent_rehearse(agent, COMMAND_UNPAUSE) != REASON_NONE;
 }
 
 void agent_release_key(struct agent *agent)
 {
+    bool can_start = agent->runtime && runtime_traits(agent->runtime)->starts &&
+                     agent->node.step == STEP_NONE && !agent_upgrade_has_node(agent);
+    bool runs = agent->guard.progress.answers || guard_is_node_seen_running(agent);
     guard_release_key(agent);
     agent_say(agent, LEVEL_UNUSUAL,
               "the operator has confirmed that the key no longer signs elsewhere");
-    if (can_restart_node(agent) && agent_node_is_wanted(agent) && !does_node_run(agent))
+    if (can_start && agent_node_is_wanted(agent) && !runs)
         restart_node(agent);
+}
+
+void agent_poll_key_mark(struct agent *agent)
+{
+    struct instant *removed = &agent->guard.key.mark_removed;
+    if (!guard_is_key_mark_removed(agent)) {
+        removed->ms = 0;
+        return;
+    }
+    if (removed->ms == 0)
+        *removed = agent_now();
+    if (agent_waits_for_quiet_key(agent, true, *removed))
+        return;
+    enum key_release release = judge_release(agent, true);
+    if (release == KEY_RELEASED) {
+        agent_release_key(agent);
+        return;
+    }
+    guard_restore_key_mark(agent);
+    agent_say(agent, LEVEL_UNUSUAL, "signs-elsewhere was removed, and is written again: %s",
+              status_explain_key(agent, release).text);
 }

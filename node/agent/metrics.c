@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "node/agent/internal.h"
+#include "node/guard/guard.h"
 #include "node/guard/witness.h"
 #include "node/agent/page.h"
 #include "node/base/disk.h"
@@ -134,7 +135,8 @@ static void write_turn_metrics(struct metrics *metrics, const struct agent *agen
     if (!agent->follow.boundaries)
         metrics_write_gauge(metrics, "stagger_turn_place",
                             "Position in the queue, from 1; 0: in none.", status.place);
-    metrics_write_gauge(metrics, "stagger_turn_failed", "1: the last work failed.", m->failed);
+    metrics_write_gauge(metrics, "stagger_turn_failed", "1: the last work failed.",
+                        m->failed && guard_has_open_failure(agent));
     metrics_write_gauge(metrics, "stagger_held", "1: turns are on hold.", m->held);
     metrics_write_gauge(metrics, "stagger_frozen", "1: too many are overdue, and no turn starts.",
                         m->frozen);

@@ -13,6 +13,11 @@
 #include "node/guard/guard.h"
 #include "node/state/permit.h"
 
+#define NAME_WAIT_MS 5000 /* for the target's binary to print its version */
+#define NAME_AGAIN_MS 10
+#define CANNOT_HOLD_BACK                                                                           \
+    "the group cannot tell this patch from the present version, since it has no version number of its own: if it fails at its start, the next node installs it too. Ask one host at a time, sentries first"
+
 static struct coord_event event_of(enum coord_command command, int64_t expected_ms)
 {
     struct coord_event event = {.kind = EVENT_OPERATOR};
@@ -181,6 +186,7 @@ static json_t *obey_reboot(struct agent *agent, const struct agent_request *requ
         record->wants_return = is_return;
         guard_save_trial(agent);
     }
+    guard_set_failure_past(agent, false);
     return obey(agent, request, REASON_NONE);
 }
 
@@ -297,9 +303,8 @@ static uint64_t accept_reboot(struct agent *agent, const struct agent_request *r
     return id;
 }
 
-static void on_checked(void *owner, bool ok, const char *text)
+static void end_check(struct agent *agent, bool ok, const char *text)
 {
-    struct agent *agent = owner;
     struct agent_desk *desk = agent->desk;
     struct control_client *client = desk->checking;
     bool own = desk->check_own;
@@ -317,6 +322,9 @@ static void on_checked(void *owner, bool ok, const char *text)
         desk->reboot.id = accept_reboot(agent, &desk->reboot);
     if (!own && in_bool(object, "ok"))
         group_note_reboot(agent);
+    if (in_bool(object, "ok") && desk->telling == GROUP_CANNOT_TELL && !desk->reboot.restore &&
+        !desk->reboot.takes_way_back)
+        json_set(object, "risks", json_pack("[s]", CANNOT_HOLD_BACK));
     if (own)
         say_refusal(agent, object);
     else
@@ -335,6 +343,28 @@ json_t *agent_open_check(struct agent *agent, struct control_client *client,
     desk->checking = client;
     desk->reboot = *request;
     return NULL;
+}
+
+/* Ends the check once the group knows what the target calls itself, or has waited long enough for that. */
+void agent_await_version_name(void *owner)
+{
+    struct agent *agent = owner;
+    struct agent_desk *desk = agent->desk;
+    bool is_late = zclock_mono() - agent->turn.asked_ms >= NAME_WAIT_MS;
+    desk->telling =
+        desk->checking ? group_judge_telling(agent, desk->reboot.target) : GROUP_TELLS_VERSIONS;
+    if (desk->telling == GROUP_ASKS_VERSION && !is_late)
+        wake_set(desk->naming, NAME_AGAIN_MS);
+    else
+        end_check(agent, true, "");
+}
+
+static void on_checked(void *owner, bool ok, const char *text)
+{
+    if (ok)
+        agent_await_version_name(owner);
+    else
+        end_check(owner, false, text);
 }
 
 /* NULL: on_checked() follows, and answers. */
@@ -379,7 +409,20 @@ json_t *agent_order(struct agent *agent, struct control_client *client,
                                     : agent_rehearse(agent, agent_request_command(request));
     if (request->question == ASK_REBOOT && refusal == REASON_NONE)
         return check_reboot(agent, client, request);
+    if (request->question == ASK_CANCEL && guard_has_open_failure(agent) &&
+        agent->core.memory.step == STEP_NONE && !guard_has_previous_version(agent)) {
+        guard_set_failure_past(agent, true);
+        if (refusal == REASON_NOTHING)
+            return json_pack(
+                "{s:b, s:s}", "ok", 1, "text",
+                "no turn is requested, and the one that has failed no longer counts as a problem");
+    }
     object = obey(agent, request, refusal);
+    if (request->question == ASK_HOLD && agent->core.store_broken)
+        json_object_update_new(
+            object, json_refusal(COMMAND_FAILED, "store",
+                                 "the hold cannot be saved, so it would end with the agent's next "
+                                 "restart: make room in agent.dir, and run `stagger hold` again"));
     if (refusal == REASON_NOTHING && guard_has_previous_version(agent))
         json_set(
             object, "text",
@@ -389,12 +432,11 @@ json_t *agent_order(struct agent *agent, struct control_client *client,
     return object;
 }
 
-/* Carries out a typed `unpause` or `reboot` after the node's key has signed elsewhere. A command that is refused for any reason releases
- * nothing. */
+/* Carries out a typed `unpause` after the node's key has signed elsewhere. A command that is refused for any reason releases nothing. */
 static json_t *release_key(struct agent *agent, struct control_client *client,
                            const struct agent_request *request)
 {
-    bool is_enough = agent_is_release_enough(agent, request);
+    bool is_enough = agent_is_release_enough(agent);
     json_t *refusal = agent_refuse_key_release(agent, request);
     if (!refusal && !is_enough)
         refusal = agent_refusal(agent, request);
@@ -403,6 +445,17 @@ static json_t *release_key(struct agent *agent, struct control_client *client,
     agent_release_key(agent);
     return is_enough ? json_pack("{s:b, s:s}", "ok", 1, "text", "the node can sign here again")
                      : agent_order(agent, client, request);
+}
+
+/* Keeps the client of an `unpause --wait` until the key has been quiet. If it goes away before that, nothing is released. */
+static void await_quiet_key(struct agent *agent, struct control_client *client,
+                            const struct agent_request *request)
+{
+    control_more(client, json_pack("{s:b, s:b, s:s}", "ok", 1, "more", 1, "text",
+                                   "waiting for ten blocks without the other host's signature"));
+    agent_wait(agent, (struct agent_waiter){.client = client,
+                                            .releases_since = agent_now(),
+                                            .is_forced = request->force});
 }
 
 static json_t *carry_out(struct agent *agent, struct control_client *client,
@@ -418,6 +471,11 @@ void agent_operator(struct agent *agent, struct control_client *client,
                     const struct agent_request *request)
 {
     struct agent_request resolved = *request;
+    if (agent_is_key_release(agent, request) && request->wait &&
+        agent_waits_for_quiet_key(agent, request->force, agent_now())) {
+        await_quiet_key(agent, client, request);
+        return;
+    }
     undo_join_queued_rollback(agent, &resolved);
     json_t *object =
         request->question == ASK_ROLLBACK ? undo_resolve_request(agent, &resolved) : NULL;
@@ -426,4 +484,23 @@ void agent_operator(struct agent *agent, struct control_client *client,
                                   : carry_out(agent, client, &resolved);
     if (object)
         answer(agent, client, &resolved, object);
+}
+
+void agent_resume_key_releases(struct agent *agent)
+{
+    for (int i = 0; agent->desk && i < CONTROL_CLIENTS_MAX; i++) {
+        const struct agent_waiter waiter = agent->desk->waiters[i];
+        if (!waiter.client || waiter.releases_since.ms == 0 ||
+            agent_waits_for_quiet_key(agent, waiter.is_forced, waiter.releases_since))
+            continue;
+        const struct agent_request request = {.question = ASK_UNPAUSE,
+                                              .wait = true,
+                                              .force = waiter.is_forced,
+                                              .expected_ms = EXPECTED_UNSAID,
+                                              .goal = GOAL_BACK};
+        agent->desk->waiters[i].client = NULL;
+        if (agent_is_ready(agent))
+            agent_show_head(agent);
+        answer(agent, waiter.client, &request, carry_out(agent, waiter.client, &request));
+    }
 }

@@ -11,6 +11,7 @@
 #include "node/upgrade/target.h"
 
 #define LAST_SIGNATURE_MS 1000
+#define KILL_AGAIN_MS 5000 /* if a kill has had no effect */
 
 /* --- a turn's step --- */
 
@@ -83,10 +84,7 @@ static void begin_restart_step(struct agent *agent, enum coord_step_kind step)
     agent->node.facts.is_restart = true;
     if (agent->owner.doing.cause == CAUSE_SETTING)
         group_begin_stop(agent, false);
-    if (step == STEP_STOP && guard_signs_elsewhere(agent))
-        runtime_stop_at_once(agent->runtime);
-    else
-        runtime_step(agent->runtime, step);
+    runtime_step(agent->runtime, step);
 }
 
 /* --- an upgrade's step --- */
@@ -159,6 +157,7 @@ static void begin_step(struct agent *agent)
     struct fault fault;
     agent->node.step = agent->node.carried_step = step;
     agent->node.step_ms = zclock_mono();
+    agent->node.facts.must_not_sign = guard_signs_elsewhere(agent);
     if (step == STEP_START && agent->owner.owes_start)
         restart_note_start(agent);
     if (step == STEP_NONE)
@@ -175,6 +174,29 @@ static void interrupt_step(struct agent *agent)
 {
     upgrade_interrupt_work(agent);
     runtime_hurry(agent->runtime);
+}
+
+static void kill_second_signer(struct agent *agent)
+{
+    agent->node.killed_ms = zclock_mono();
+    agent->node.restart.failure[0] = '\0';
+    runtime_kill(agent->runtime);
+    agent_say(agent, LEVEL_UNUSUAL,
+              "the node is stopped at once, so that its key does not sign twice");
+    if (agent->node.held)
+        agent_begin_held_stop(agent);
+}
+
+/* Returns whether the node has to be killed now. One that was seen down since its last kill has been started again. */
+static bool is_kill_due(struct agent *agent)
+{
+    int64_t *killed_ms = &agent->node.killed_ms;
+    if (!guard_does_second_signer_run(agent)) {
+        *killed_ms = 0;
+        return false;
+    }
+    return runtime_traits(agent->runtime)->starts &&
+           (*killed_ms == 0 || zclock_mono() - *killed_ms >= KILL_AGAIN_MS);
 }
 
 /* Returns whether `cancel` would remove the queued restart, and touch nothing else. */
@@ -209,7 +231,7 @@ static bool end_outdated_requests(struct agent *agent)
     return true;
 }
 
-static struct owner_sight gather_sight(const struct agent *agent)
+static struct owner_sight gather_sight(struct agent *agent)
 {
     const struct coord_memory *turn = agent->life.suspended ? NULL : agent_find_turn_memory(agent);
     struct owner_sight sight = {.is_starting = runtime_is_starting(agent->runtime),
@@ -219,7 +241,9 @@ static struct owner_sight gather_sight(const struct agent *agent)
                                 .is_turn_away = !agent_node_is_wanted(agent),
                                 .is_installing =
                                     turn && turn->step == STEP_REINIT && turn->attempts > 0,
-                                .turn_step = turn ? turn->step : STEP_NONE};
+                                .turn_step = turn ? turn->step : STEP_NONE,
+                                .signs_elsewhere = guard_signs_elsewhere(agent),
+                                .is_second_signer = is_kill_due(agent)};
     upgrade_add_sight(agent, &sight);
     sight.runs = (sight.is_in_maintenance || sight.is_stuck) && guard_is_node_seen_running(agent);
     return sight;
@@ -235,7 +259,10 @@ void agent_decide_now(void *owner)
     do {
         const struct owner_sight sight = gather_sight(agent);
         action = owner_decide(&agent->owner, &sight);
-    } while (action.verb == OWNER_END_REQUESTS && end_outdated_requests(agent));
+        if (action.verb == OWNER_KILL)
+            kill_second_signer(agent);
+    } while (action.verb == OWNER_KILL ||
+             (action.verb == OWNER_END_REQUESTS && end_outdated_requests(agent)));
     agent_save_record(agent);
     if (action.verb == OWNER_BEGIN || action.verb == OWNER_INTERRUPT)
         agent_say(agent, action.reason == BECAUSE_NODE_IS_STUCK ? LEVEL_INFO : LEVEL_DEBUG,

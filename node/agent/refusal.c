@@ -217,7 +217,9 @@ static json_t *refuse_if_migrating(const struct agent *agent, const struct agent
  * it. */
 json_t *agent_refusal(const struct agent *agent, const struct agent_request *request)
 {
-    json_t *refusal = refuse_if_migrating(agent, request);
+    json_t *refusal = agent_refuse_while_key_is_held(agent, request);
+    if (!refusal)
+        refusal = refuse_if_migrating(agent, request);
     if (!refusal && restart_takes_request(agent, request)) {
         refusal = refuse_if_node_cannot_restart(agent, request);
         return refusal ? refusal : restart_find_refusal(agent, request);
@@ -244,7 +246,7 @@ bool agent_accepts(const struct agent *agent, const struct shell_line *command)
     if (agent_is_key_release(agent, &request)) {
         refusal = agent_refuse_key_release(agent, &request);
         json_decref(refusal);
-        if (refusal || agent_is_release_enough(agent, &request))
+        if (refusal || agent_is_release_enough(agent))
             return refusal == NULL;
     }
     if (agent_hears_commands(agent) && agent_cancels_version(agent, &request))

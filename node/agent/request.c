@@ -102,6 +102,7 @@ enum {
     CHECK,
     DRY_RUN,
     BRINGS_FILE,
+    KEEPS_KEY,
     KEY_COUNT
 };
 
@@ -130,6 +131,7 @@ static const struct key keys[KEY_COUNT] = {
     [CHECK] = {"check", take_bool, AT(check)},
     [DRY_RUN] = {"dry_run", take_bool, AT(dry_run)},
     [BRINGS_FILE] = {"brings_file", take_bool, AT(brings_file)},
+    [KEEPS_KEY] = {"keeps_key", take_bool, AT(keeps_key)},
 };
 
 /* A command of an operator's tells the core something, and who waits behind it waits for the goal. */
@@ -149,7 +151,8 @@ static const struct {
                    KEY(REASON) | KEY(EXPECTED) | KEY(WAIT) | KEY(FORCE) | KEY(UNTIL_BOOT) |
                        KEY(DRY_RUN),
                    COMMAND_PAUSE, GOAL_OUT},
-    [ASK_UNPAUSE] = {"unpause", KEY(WAIT) | KEY(FORCE), COMMAND_UNPAUSE, GOAL_BACK},
+    [ASK_UNPAUSE] = {"unpause", KEY(WAIT) | KEY(FORCE) | KEY(KEEPS_KEY), COMMAND_UNPAUSE,
+                     GOAL_BACK},
     [ASK_HOLD] = {"hold", 0, COMMAND_HOLD, GOAL_DONE},
     [ASK_UNHOLD] = {"unhold", 0, COMMAND_UNHOLD, GOAL_DONE},
     [ASK_UNFREEZE] = {"unfreeze", 0, COMMAND_UNFREEZE, GOAL_DONE},

@@ -57,7 +57,10 @@ static int64_t find_last_block(const struct agent *agent)
 void agent_rollcall_poll(struct agent *agent)
 {
     rollcall_learn_names(agent->rollcall, agent_facts(agent));
-    if (is_chain_moving(agent)) {
+    /* A node without peers misses all votes, so the validators would all look missing. */
+    bool is_cut_off = witness_measure_alone_ms(agent) > 0 && !guard_is_halt_proven(agent) &&
+                      !agent->follow.halted;
+    if (is_chain_moving(agent) || is_cut_off) {
         rollcall_stop(agent->rollcall);
         return;
     }

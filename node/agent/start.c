@@ -260,6 +260,7 @@ static void on_chain_facts_fetched(void *owner, const struct fault *trouble)
     if (!trouble && start_following_chain(agent, &fault)) {
         agent->follow.stage = AGENT_READING;
         agent->follow.records_asked_ms = zclock_mono();
+        agent->log.trouble_since_ms = 0;
         agent_report_progress(agent, "reading blocks");
         return;
     }

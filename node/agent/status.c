@@ -163,16 +163,17 @@ static json_t *turn_json(const struct agent *agent)
     bool away = !coord_between_turns(m->state);
     bool by_hand = m->errand == ERRAND_MAINTENANCE || away;
     bool flies = m->flight.kind != TX_OTHER && !m->flight.refused;
-    return json_pack("{s:s, s:s, s:o, s:b, s:o?, s:b, s:b, s:b, s:o?, s:b, s:o?, s:s?, s:o?, s:o?}",
-                     "state", coord_state_name(m->state), "errand", errands[m->errand],
-                     "expected_ms", json_integer(m->expected_ms), "reboot_later", m->later_ms > 0,
-                     "operator_reason", by_hand ? json_some(agent->turn.reason) : NULL, "forced",
-                     m->forced && away, "held", m->held, "frozen", m->frozen, "frozen_since",
-                     number_if(m->frozen, m->frozen_since.n), "gave_up", m->failed, "failure",
-                     m->failed || m->attempts > 0 ? json_some(agent->node.failure) : NULL,
-                     "in_flight", flies ? txs[m->flight.kind] : NULL, "funded",
-                     own->known ? json_boolean(own->funded) : NULL, "plan",
-                     plan_json(&agent->core.plan));
+    return json_pack(
+        "{s:s, s:s, s:o, s:b, s:o?, s:b, s:b, s:b, s:o?, s:b, s:o?, s:s?, s:o?, s:o?, s:b}",
+        "state", coord_state_name(m->state), "errand", errands[m->errand], "expected_ms",
+        json_integer(m->expected_ms), "reboot_later", m->later_ms > 0, "operator_reason",
+        by_hand ? json_some(agent->turn.reason) : NULL, "forced", m->forced && away, "held",
+        m->held, "frozen", m->frozen, "frozen_since", number_if(m->frozen, m->frozen_since.n),
+        "gave_up", m->failed, "failure",
+        m->failed || m->attempts > 0 ? json_some(agent->node.failure) : NULL, "in_flight",
+        flies ? txs[m->flight.kind] : NULL, "funded", own->known ? json_boolean(own->funded) : NULL,
+        "plan", plan_json(&agent->core.plan), "failure_past",
+        m->failed && !guard_has_open_failure(agent));
 }
 
 /* --- our node --- */

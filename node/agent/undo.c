@@ -156,10 +156,9 @@ json_t *undo_resolve_request(const struct agent *agent, struct agent_request *re
     if (guard_is_at_upgrade(agent) ||
         (guard_has_previous_version(agent) && !guard_can_roll_back(agent)))
         return refuse_across_upgrade(agent);
-    if (guard_signs_elsewhere(agent))
-        return json_refusal(
-            COMMAND_REFUSED, "signs-elsewhere",
-            "the node stays down, as its key has signed elsewhere: see `stagger status` first");
+    if (guard_awaits_key_release(agent))
+        return agent_refuse_while_key_is_held(agent,
+                                              &(struct agent_request){.question = ASK_REBOOT});
     if (record->stage == TRIAL_RETURNING ||
         (record->wants_return && !coord_between_turns(agent->core.memory.state)))
         return json_pack("{s:b, s:s}", "ok", 1, "text",

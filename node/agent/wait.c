@@ -87,7 +87,8 @@ static json_t *answer_restart_outside_set(const struct agent *agent)
  * is told how the latest turn has ended. */
 static json_t *find_failure(const struct agent *agent, const struct request *request)
 {
-    bool has_failed = request->id ? request->stage == REQUEST_FAILED : agent->core.memory.failed;
+    bool has_failed = request->id ? request->stage == REQUEST_FAILED
+                                  : agent->core.memory.failed && guard_has_open_failure(agent);
     if ((has_failed || request->id) && agent->guard.trial.record.is_unrestored)
         return failed(
             "gave-up",
@@ -136,6 +137,11 @@ static json_t *judge_done(const struct agent *agent, const struct agent_waiter *
 
 static json_t *judge(const struct agent *agent, const struct agent_waiter *waiter)
 {
+    if (waiter->releases_since.ms != 0)
+        return NULL; /* agent_resume_key_releases() answers it */
+    if (waiter->commanded && waiter->goal == GOAL_BACK && guard_signs_elsewhere(agent))
+        return json_refusal(COMMAND_REFUSED, "signs-elsewhere", "the node is not started: %s",
+                            status_advise_on_key(agent).text);
     if (waiter->awaits_restart)
         return restart_judge_outcome(agent);
     if (waiter->goal == GOAL_BACK && agent->follow.blind && !agent_is_follower(agent) &&
@@ -263,8 +269,11 @@ void agent_wait_end(struct agent *agent)
         if (!client)
             continue;
         agent->desk->waiters[i].client = NULL;
-        json_t *answer = failed("stopping", "the agent is shutting down; your request is saved and "
-                                            "continues when the agent starts again");
+        json_t *answer =
+            failed("stopping", agent->desk->waiters[i].releases_since.ms != 0
+                                   ? "the agent is shutting down, and has not released the key"
+                                   : "the agent is shutting down; your request is saved and "
+                                     "continues when the agent starts again");
         json_object_set_new(answer, "said", json_array());
         control_answer(client, answer);
     }

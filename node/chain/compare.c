@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "coord/source.h"
 #include "node/chain/internal.h"
 #include "proto/base/encoding.h"
 
@@ -285,7 +286,8 @@ static bool status_fits(struct compare *compare, uint32_t endpoint)
         return own->proof != BLOCK_FALSE;
     memcpy(w->hash, own->hash, HASH_SIZE);
     w->has_hash = true;
-    if (memcmp(own->hash, w->status.latest_hash, HASH_SIZE) == 0)
+    if (!reply_has_hash(w->status.latest_hash) ||
+        memcmp(own->hash, w->status.latest_hash, HASH_SIZE) == 0)
         return own->proof != BLOCK_FALSE;
     judge(compare, endpoint, CHAIN_DISPROVED,
           "its status reports a different block %" PRId64
@@ -425,6 +427,22 @@ static void chain_ids_check(struct compare *compare)
     }
 }
 
+/* Sets aside each endpoint that is no lower than the own node, and yet behind it: times rise along a chain, so it is on an earlier one. */
+static void judge_old_chains(struct compare *compare)
+{
+    const struct chain_witness *w = compare->result.witnesses;
+    for (uint32_t i = 1; i < compare->result.count && is_candidate(compare, 0); i++) {
+        const struct instant shown[] = {{w[i].status.latest_time_ms}, {w[0].status.latest_time_ms}};
+        const struct sources both = {shown, 2, {zclock_time()}, 0};
+        if (is_candidate(compare, i) && w[0].status.latest_height > 0 &&
+            w[i].status.latest_height >= w[0].status.latest_height && source_is_behind(&both, 0))
+            judge(compare, i, CHAIN_LAGS,
+                  "it has stayed on an earlier chain, at height %" PRId64
+                  "; it is not used until it has caught up",
+                  w[i].status.latest_height);
+    }
+}
+
 static void statuses_over(struct compare *compare)
 {
     job_timer_cancel(&compare->job);
@@ -436,6 +454,7 @@ static void statuses_over(struct compare *compare)
                   PATIENCE_MS / 1000);
     }
     chain_ids_check(compare);
+    judge_old_chains(compare);
     blocks_begin(compare);
 }
 

@@ -162,7 +162,7 @@ static void header_done(struct job *job, uint32_t tag, const struct rpc_answer *
         answer_bad(block, answer);
     } else if (!reply_header(answer->result, &block->header, &block->id, &block->commit,
                              &block->why)) {
-        block->proof = BLOCK_FALSE;
+        block->silent = true; /* an answer that cannot be read shows no different block */
     } else {
         header_check(block);
         if (json_object_get(answer->result, "signed_header"))

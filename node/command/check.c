@@ -154,9 +154,12 @@ static json_t *check_agent(struct host_check *check, const struct settings *sett
     if (json_is_false(json_object_get(status, "validator")))
         add_finding(check, TOPIC_KEY, RESULT_OK, "this node is not a validator");
     else if (*in_text(status, "address"))
-        add_finding(check, TOPIC_KEY, RESULT_OK,
-                    "that of validator %.8s; it is not seen to sign elsewhere",
-                    in_text(status, "address"));
+        add_finding(
+            check, TOPIC_KEY, RESULT_OK,
+            "that of validator %.8s; it is not seen to sign elsewhere. That watch is a last "
+            "net, not a fence: start a spare only after this host is powered off, or use a "
+            "remote signer",
+            in_text(status, "address"));
     return status;
 }
 

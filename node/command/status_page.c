@@ -187,6 +187,10 @@ static void print_holds_and_failures(FILE *out, const json_t *status_json)
     const json_t *journal = json_object_get(status_json, "journal");
     if (in_bool(status_json, "held") && !has_reason_code(status_json, "hold"))
         print_labeled_line(out, "hold", "turns are on hold until `stagger unhold`");
+    if (in_bool(status_json, "failure_past"))
+        print_labeled_line(out, "earlier", "a turn has failed, and was undone%s%s",
+                           *in_text(status_json, "failure") ? ": " : "",
+                           in_text(status_json, "failure"));
     if (!in_bool(status_json, "gave_up"))
         print_field_once(out, "failed", status_json, status_json, "failure");
     if (in_bool(status_json, "forced"))

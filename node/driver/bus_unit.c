@@ -1,6 +1,7 @@
 #include "node/driver/bus_unit.h"
 
 #include <assert.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <string.h>
 
@@ -321,6 +322,35 @@ void bus_unit_ask(struct bus_unit *unit, enum bus_unit_demand demand)
     }
 }
 
+static int on_stopped_after_kill(sd_bus_message *answer, void *argument, sd_bus_error *unused)
+{
+    struct bus_unit *unit = argument;
+    (void)unused;
+    if (is_late(unit, answer))
+        return 0;
+    unit->kill = sd_bus_slot_unref(unit->kill);
+    unit->stirred(unit->owner);
+    return 0;
+}
+
+static int on_killed(sd_bus_message *answer, void *argument, sd_bus_error *unused)
+{
+    struct bus_unit *unit = argument;
+    (void)unused;
+    if (is_late(unit, answer))
+        return 0;
+    call(unit, &unit->kill, MANAGER_PATH, MANAGER, "StopUnit", on_stopped_after_kill, "ss",
+         unit->name, "replace");
+    return 0;
+}
+
+void bus_unit_kill(struct bus_unit *unit)
+{
+    unit->stopping = true;
+    call(unit, &unit->kill, MANAGER_PATH, MANAGER, "KillUnit", on_killed, "ssi", unit->name, "all",
+         SIGKILL);
+}
+
 void bus_unit_raise(struct bus_unit *unit, char name[BUS_UNIT_NAME_MAX])
 {
     assert(unit->demand == NULL && unit->fallen.count > 0);
@@ -369,6 +399,7 @@ void bus_unit_end(struct bus_unit *unit)
 {
     unit->look = sd_bus_slot_unref(unit->look);
     unit->demand = sd_bus_slot_unref(unit->demand);
+    unit->kill = sd_bus_slot_unref(unit->kill);
     unit->jobs = sd_bus_slot_unref(unit->jobs);
     unit->changes = sd_bus_slot_unref(unit->changes);
 }

@@ -56,7 +56,7 @@ struct bus_unit {
     struct bus_unit_list followers; /* which systemd stops with it, and does not start with it */
     struct bus_unit_list fallen;    /* those that have ended since BUS_UNIT_STOP */
     bool stopping;
-    sd_bus_slot *look, *demand, *jobs, *changes;
+    sd_bus_slot *look, *demand, *kill, *jobs, *changes;
 };
 
 enum bus_unit_demand { BUS_UNIT_START, BUS_UNIT_STOP, BUS_UNIT_RESET, BUS_UNIT_RELOAD };
@@ -68,6 +68,9 @@ void bus_unit_end(struct bus_unit *unit);
 
 void bus_unit_look(struct bus_unit *unit);
 void bus_unit_ask(struct bus_unit *unit, enum bus_unit_demand demand);
+/* Sends SIGKILL to all of the unit's processes, and then stops it, so that it is not restarted. A stop alone would wake a frozen node. It
+ * runs next to a demand, and stirred() follows whether or not systemd has allowed it. */
+void bus_unit_kill(struct bus_unit *unit);
 /* Asks for the start of the last one that has fallen, and takes it from the list. */
 void bus_unit_raise(struct bus_unit *unit, char name[BUS_UNIT_NAME_MAX]);
 

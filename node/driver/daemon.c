@@ -35,6 +35,7 @@ struct daemon {
     int process;              /* its pidfd, or -1 */
     bool leftover;            /* the process itself is gone, this is a child of its */
     bool stopping, killed;
+    bool must_die;    /* whoever holds the lock gets no grace */
     struct wake *due; /* SIGKILL, or another look for who holds the lock */
     struct node_output *output;
     char text[DAEMON_TEXT_MAX];
@@ -140,7 +141,7 @@ static void signal_send(struct daemon *daemon, int number)
 static void stop_begin(struct daemon *daemon)
 {
     daemon->stopping = true;
-    daemon->killed = daemon->config.grace_ms == 0;
+    daemon->killed = daemon->must_die || daemon->config.grace_ms == 0;
     signal_send(daemon, daemon->killed ? SIGKILL : SIGTERM);
     if (!daemon->killed)
         wake_set(daemon->due, daemon->config.grace_ms);
@@ -151,6 +152,7 @@ static void gone(struct daemon *daemon)
     char text[DAEMON_TEXT_MAX];
     memcpy(text, daemon->text, sizeof text);
     daemon->runs = daemon->stopping = daemon->killed = daemon->leftover = false;
+    daemon->must_die = false;
     wake_stop(daemon->due);
     daemon->config.ended(daemon->config.owner, text);
 }
@@ -310,6 +312,20 @@ void daemon_stop(struct daemon *daemon)
     daemon->stopping = true;
     if (daemon->process >= 0)
         stop_begin(daemon);
+}
+
+void daemon_kill(struct daemon *daemon)
+{
+    if (!daemon->runs)
+        return;
+    daemon->must_die = daemon->stopping = true;
+    if (daemon->process < 0)
+        return;
+    /* A script can have the node as its child. While the process is there, its number is no one else's. */
+    if (pidfd_send_signal(daemon->process, 0, NULL, 0) == 0 &&
+        getsid(daemon->identity.pid) == daemon->identity.pid)
+        (void)kill(-daemon->identity.pid, SIGKILL);
+    stop_begin(daemon);
 }
 
 static bool wait_for(int process, int64_t ms)

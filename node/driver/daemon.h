@@ -52,7 +52,10 @@ MUST_CHECK bool daemon_start(struct daemon *daemon, char *const *argv, char *con
 /* ended() follows. Nothing happens when none runs, or when it is being stopped already. */
 void daemon_stop(struct daemon *daemon);
 
-/* The same at once, for our own end: waits, no longer than the grace and a moment, and calls nothing. */
+/* Sends SIGKILL to it and all of its group, without waking any of them, even if it is being stopped already. ended() follows. */
+void daemon_kill(struct daemon *daemon);
+
+/* Stops it at once, for our own end: waits, no longer than the grace and a moment, and calls nothing. */
 void daemon_stop_waiting(struct daemon *daemon);
 
 /* "; its last line: ...", or the line before that says why it ended (node/base/reason.h). "" when that is not known, and for who was

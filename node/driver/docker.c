@@ -11,18 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/base/wake.h"
 #include "node/docker/body.h"
-#include "node/docker/inside.h"
-#include "node/docker/look.h"
-#include "node/docker/pull.h"
-#include "node/docker/ready.h"
-#include "node/docker/watch.h"
-#include "node/docker/exit_reason.h"
 #include "node/driver/binary_command.h"
-#include "node/driver/container.h"
+#include "node/driver/docker_state.h"
 #include "node/home/places.h"
-#include "node/docker/recreate.h"
 #include "node/runtime/runtime.h"
 
 #define ROUNDS_MAX 60 /* things to do in a step, waiting not counted */
@@ -33,39 +25,6 @@
 #define STOP_SPARE_MS 30000 /* what the Engine may take beyond the grace */
 #define CREATE_MS 180000    /* also to remove, to start */
 #define EVENT_MS 50         /* from an event to a look: they come in groups */
-
-struct driver {
-    struct runtime *runtime;
-    struct docker *docker;
-    char name[DOCKER_NAME_MAX]; /* docker.container, or what Compose has made of it */
-    int64_t settle_ms;
-
-    /* the step */
-    const struct runtime_job *job; /* NULL: none */
-    struct docker_look look;
-    struct docker_call *call;
-    struct wake *wake;
-    struct docker_next next;
-    uint32_t rounds, conflicts;
-    bool pulled;
-    struct docker_pull pull;
-    struct recreate recreate;
-    struct exit_reason words;
-    char running_since[64]; /* the Engine's time of the run that is being waited for, */
-    int64_t running_ms;     /* and ours when it was first seen */
-
-    struct docker_inside inside; /* the node, when it is started in its container */
-    struct docker_ready ready;
-
-    struct docker_watch watch;
-    struct container node;
-    int64_t pid; /* of the node that was started inside, when last seen; 0: none */
-
-    /* upgrades */
-    const struct settings *settings;
-    bool upgrade;                  /* the latest step was a part of one */
-    char wanted[DOCKER_IMAGE_MAX]; /* its image */
-};
 
 static void look(void *driver);
 
@@ -366,6 +325,10 @@ static bool has_settled(struct driver *d)
 static void decide(struct driver *d)
 {
     struct fault fault = {""};
+    if (d->killing != NULL) {
+        wake_set(d->wake, EVENT_MS);
+        return;
+    }
     d->look.seen.replaced = runtime_kept(d->runtime);
     if (d->upgrade) /* a node without blocks may be called unhealthy: they tell, not this */
         d->look.seen.node.health = DOCKER_NO_CHECK;
@@ -468,6 +431,22 @@ static void step(void *driver, const struct runtime_job *job)
         .done = on_look,
     };
     look(d);
+}
+
+static void on_killed(void *owner, const struct docker_reply *reply)
+{
+    struct driver *d = owner;
+    if (!reply->ok && reply->status != 409) /* it was not running */
+        runtime_note(d->runtime, "the container %s cannot be killed: %s", d->name, reply->text);
+}
+
+/* The Engine does not restart a container that was killed, and wakes a paused one only after the signal. */
+static void kill_node(void *driver)
+{
+    struct driver *d = driver;
+    const struct docker_request request = {.method = "POST", .owner = d, .done = on_killed};
+    docker_send(d->docker, &d->killing, &request, "/containers/%s/kill",
+                *d->node.seen.id ? d->node.seen.id : d->name);
 }
 
 /* --- the check --- */
@@ -678,6 +657,7 @@ const struct runtime_driver runtime_docker = {
     .create = create,
     .destroy = destroy,
     .supervise = supervise,
+    .kill = kill_node,
     .check = check,
     .step = step,
     .health = health,

@@ -101,9 +101,11 @@ struct runtime_driver {
     void *(*create)(struct runtime *runtime, const struct runtime_config *config,
                     struct fault *fault);
     void (*destroy)(void *driver, bool stop_node);
-    void (*supervise)(void *driver);               /* may be NULL */
-    void (*rest)(void *driver);                    /* may be NULL */
-    void (*hurry)(void *driver);                   /* may be NULL: it waits for seconds only */
+    void (*supervise)(void *driver); /* may be NULL */
+    void (*rest)(void *driver);      /* may be NULL */
+    void (*hurry)(void *driver);     /* may be NULL: it waits for seconds only */
+    /* Kills the node, and keeps its supervisor from restarting it. NULL: only a STOP can end it. */
+    void (*kill)(void *driver);
     void (*closed)(void *driver, const char *why); /* may be NULL: it sees exits by itself */
     /* Ends in runtime_checked(), also from within the call; a second check replaces the first. */
     void (*check)(void *driver, const char *target);

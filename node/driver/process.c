@@ -430,6 +430,11 @@ static void rest(void *driver)
     wake_stop(process->wake);
 }
 
+static void kill_node(void *driver)
+{
+    daemon_kill(((struct process *)driver)->daemon);
+}
+
 static void check(void *driver, const char *target)
 {
     struct process *process = driver;
@@ -535,6 +540,7 @@ const struct runtime_driver runtime_process = {
     .destroy = destroy,
     .supervise = supervise,
     .rest = rest,
+    .kill = kill_node,
     .check = check,
     .step = step,
     .health = health,

@@ -335,7 +335,7 @@ static void decide(struct driver *d)
 {
     const struct bus_unit_state *state = &d->unit.state;
     struct fault fault;
-    if (d->unit.demand != NULL || d->running)
+    if (d->unit.demand != NULL || d->unit.kill != NULL || d->running)
         return;
     bool given = settings_given(d->settings, SETTING_SYSTEMD_REINIT);
     bool last = d->job->step == STEP_START || d->job->only_starts ||
@@ -549,6 +549,13 @@ static void supervise(void *driver)
     look(driver);
 }
 
+static void kill_node(void *driver)
+{
+    struct driver *d = driver;
+    if (bus_now(d->bus) != NULL)
+        bus_unit_kill(&d->unit);
+}
+
 static enum runtime_health health(void *driver)
 {
     return ((const struct driver *)driver)->health;
@@ -658,6 +665,7 @@ const struct runtime_driver runtime_systemd = {
     .create = create,
     .destroy = destroy,
     .supervise = supervise,
+    .kill = kill_node,
     .check = check,
     .step = step,
     .health = health,

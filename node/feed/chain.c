@@ -51,13 +51,48 @@ static void replace_block(struct feed *feed, struct slot *slot, struct fault *fa
     feed_ask(feed, kind, height, 1, tried);
 }
 
+/* Returns whether the block is the first one of the own node's chain, which has then begun with a fork. */
+static bool begins_own_chain(const struct feed *feed, const struct slot *slot)
+{
+    const struct endpoint *own = &feed->endpoints[feed->own];
+    return slot->block_from == feed->own && own->earliest == slot->height &&
+           slot->header.last_block_id.hash.none;
+}
+
+/* Reads all blocks again if the earlier of two that do not fit is of the chain from before a fork under the same id. The endpoint that has
+ * stayed there is left out. Returns false if nothing shows such a fork. */
+static bool drop_old_chain(struct feed *feed, const struct slot *before, const struct slot *slot)
+{
+    uint32_t from = before->block_from;
+    bool is_first = begins_own_chain(feed, slot);
+    struct fault line;
+    if (!feed->config.follow)
+        return false;
+    if (feed->base.slot.height != 0 || feed->config.kept) {
+        fault_set(&line, "the chain of %s has begun again with block %llu: it is read from there",
+                  feed_url(feed, feed->own), (unsigned long long)slot->height);
+        if (is_first)
+            feed_stop(feed, FEED_GAP, &line);
+        return is_first;
+    }
+    if (!is_first && (!feed_is_behind(feed, from) || feed_is_behind(feed, slot->block_from)))
+        return false;
+    feed->endpoints[from].is_astray = true;
+    feed->endpoints[from].usable = false;
+    fault_set(&line, "%s has stayed on an earlier chain, at block %llu: it is not used",
+              feed_url(feed, from), (unsigned long long)feed->endpoints[from].latest);
+    feed_stand_back(feed, line.text, true);
+    return true;
+}
+
 /* Header h on header h-1. Both hash to their own ids, so a difference is one between two stories; only the parts of
  * the earlier id are bound by nothing but the later header. */
 static bool links(struct feed *feed, const struct slot *before, struct slot *slot)
 {
     struct fault fault;
     if (!header_check_next_header(&before->header, &slot->header, &fault)) {
-        replace_block(feed, slot, &fault);
+        if (!drop_old_chain(feed, before, slot))
+            replace_block(feed, slot, &fault);
         return false;
     }
     if (feed->config.follow || block_id_equal(&before->id, &slot->header.last_block_id))
@@ -222,6 +257,22 @@ static void begin(struct feed *feed, const struct slot *slot)
         feed->begin_set[i] = (struct view_change){feed->now->index[i], feed->now->members[i].power};
 }
 
+static void tell_commit(const struct feed *feed, const struct slot *slot)
+{
+    const struct endpoint *own = &feed->endpoints[feed->own];
+    if (!feed->config.commit || !slot->full || !feed->before)
+        return;
+    bool is_own = slot->block_from == feed->own;
+    const struct feed_commit commit = {.header = &slot->header,
+                                       .commit = &slot->block.last_commit,
+                                       .signers = feed->before->members,
+                                       .is_own = is_own,
+                                       .is_own_latest = is_own && own->usable && feed->live &&
+                                                        own->latest == slot->height &&
+                                                        !own->catching_up};
+    feed->config.commit(feed->config.owner, &commit);
+}
+
 /* Everything that can be said of this height before the one behind it holds. */
 static bool take(struct feed *feed, struct slot *slot)
 {
@@ -241,6 +292,7 @@ static bool take(struct feed *feed, struct slot *slot)
             fail_at(feed, CALL_BLOCK, slot->height, slot->block_from, &fault);
         return false;
     }
+    tell_commit(feed, slot);
     if (feed->config.kept && slot->height == feed->first.n)
         feed_kept_taken(feed);
     feed_set_drop(&feed->older);

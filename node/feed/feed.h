@@ -55,7 +55,8 @@
  * somebody else shows is taken only when its own commit carries the signatures of more than two thirds of its
  * set, and a set that replaces another only when that one has signed the header which promises it; one's own node may
  * give its newest block on its word. The best of those whose word held leads; one's own takes over again as soon as
- * it shows a block that is new. What it shows itself is told apart: feed_own(), own_changed().
+ * it shows a block that is new. One that is behind one's own node (coord/source.h) never leads, whatever its height, and is left out if
+ * its blocks turn out to be of the chain before a fork. What one's own node shows is told apart: feed_own(), own_changed().
  *
  * So EVENT_BLOCK of coord/coord.h is to be given for every block() of the feed, whoever showed it first: it says what
  * the chain has decided. That one's own node is behind is EVENT_NODE, from feed_own() and feed_head(), and that is
@@ -158,6 +159,15 @@ struct feed_own {
     char why[FAULT_MAX];           /* it does not answer: one line; else "" */
 };
 
+/* The last commit of a block that was read. The block has its hashes, and is not sealed yet. */
+struct feed_commit {
+    const struct header *header;
+    const struct commit *commit;
+    const struct member *signers; /* one for each of its signatures */
+    bool is_own;                  /* one's own node has shown it, */
+    bool is_own_latest;           /* as its latest block, and is not catching up */
+};
+
 /* How it stands, or why it ended. */
 enum feed_end {
     FEED_READS, /* it has not ended: done() not yet called, or the range has been read and it follows */
@@ -201,6 +211,7 @@ struct feed_config {
     void (*note)(void *owner, const char *line);
     /* A draw has been made; the view's head is its boundary. */
     void (*draw)(void *owner, const struct feed *feed, const struct draw *draw);
+    void (*commit)(void *owner, const struct feed_commit *commit);
     /* after view_block() */
     void (*block)(void *owner, const struct feed *feed, struct height height);
     /* NULL: the range has been read to its end (`follow` goes on); otherwise the feed has stopped for good. */

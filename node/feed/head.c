@@ -1,6 +1,7 @@
 /* Whose head is followed: what the endpoints' statuses say, and when they are looked at. */
 #include <string.h>
 
+#include "coord/source.h"
 #include "node/feed/internal.h"
 #include "proto/base/encoding.h"
 #include "proto/base/shown.h"
@@ -42,12 +43,23 @@ static bool any_asking(const struct feed *feed)
 
 /* --- trust --- */
 
+bool feed_is_behind(const struct feed *feed, uint32_t endpoint)
+{
+    /* Only one's own node is trusted to put a different one behind. */
+    const struct instant shown[] = {feed->endpoints[endpoint].latest_time,
+                                    feed->endpoints[feed->own].latest_time};
+    const struct sources both = {
+        shown, 2, {zclock_time()}, view_block_ms(feed->view, view_head(feed->view))};
+    return source_is_behind(&both, 0);
+}
+
 /* Another hash than that of the chain which was verified: it is on a fork, or does not tell the truth. */
 static bool contradicts(const struct feed *feed, uint32_t endpoint)
 {
     const struct endpoint *e = &feed->endpoints[endpoint];
     const uint8_t *known = feed_known_hash(feed, e->latest);
-    return e->usable && known && memcmp(known, e->latest_hash, HASH_SIZE) != 0;
+    return e->usable && known && reply_has_hash(e->latest_hash) &&
+           memcmp(known, e->latest_hash, HASH_SIZE) != 0;
 }
 
 static void doubt(struct feed *feed, uint32_t endpoint)
@@ -149,7 +161,7 @@ static uint32_t best_other(const struct feed *feed, uint64_t least)
 {
     uint32_t best = RPC_ANY;
     for (uint32_t e = 0; e < feed->endpoint_count; e++)
-        if (e != feed->own && feed->endpoints[e].usable &&
+        if (e != feed->own && feed->endpoints[e].usable && !feed_is_behind(feed, e) &&
             (best == RPC_ANY || is_better(feed, e, best)))
             best = e;
     return best != RPC_ANY && feed->endpoints[best].latest > least ? best : RPC_ANY;
@@ -318,11 +330,12 @@ static bool is_younger(const struct feed *feed, const struct reply_status *statu
                       status->latest_time_ms > pulse->time.ms));
 }
 
-/* Everybody who answers has it so, one's own node among them. */
+/* Everybody who answers and is not behind has it so, one's own node among them. */
 static bool began_again(const struct feed *feed)
 {
     for (uint32_t e = 0; e < feed->endpoint_count; e++)
-        if (feed->endpoints[e].asking || (feed->endpoints[e].usable && !feed->endpoints[e].younger))
+        if (feed->endpoints[e].asking ||
+            (feed->endpoints[e].usable && !feed->endpoints[e].younger && !feed_is_behind(feed, e)))
             return false;
     return feed->endpoints[feed->own].usable;
 }
@@ -341,6 +354,7 @@ static void keep_status(struct endpoint *e, const struct reply_status *status)
 {
     e->latest = (uint64_t)status->latest_height;
     e->earliest = status->earliest_height > 1 ? (uint64_t)status->earliest_height : 1;
+    e->latest_time.ms = status->latest_height > 0 ? status->latest_time_ms : 0;
     memcpy(e->latest_hash, status->latest_hash, HASH_SIZE);
     e->catching_up = status->catching_up;
 }
@@ -371,6 +385,10 @@ void feed_take_status(struct feed *feed, uint32_t endpoint, const struct reply_s
     e->usable = !wrong;
     if (!wrong)
         keep_status(e, status);
+    if (!wrong && e->is_astray && feed_is_behind(feed, endpoint))
+        e->usable = false;
+    else if (!wrong)
+        e->is_astray = false;
     e->younger = !wrong && is_younger(feed, status);
     if (endpoint == feed->own)
         hear_own(feed, wrong ? NULL : status, wrong);

@@ -172,8 +172,10 @@ struct endpoint {
     bool usable;  /* its latest status was one of our chain */
     bool foreign; /* it was one of another chain */
     bool catching_up;
-    bool younger; /* of another chain with our chain's id */
+    bool younger;   /* of another chain with our chain's id */
+    bool is_astray; /* it is behind, and its blocks do not lead to the present chain */
     uint64_t earliest, latest;
+    struct instant latest_time;
     uint8_t latest_hash[HASH_SIZE]; /* as its status has it */
 };
 
@@ -396,6 +398,8 @@ uint64_t feed_range_go_on(struct feed *feed); /* returns how many blocks the vie
 
 /* --- head.c --- */
 
+/* Returns whether the endpoint's latest block is much older than that of one's own node. */
+bool feed_is_behind(const struct feed *feed, uint32_t endpoint);
 void feed_survey(struct feed *feed);
 void feed_take_status(struct feed *feed, uint32_t endpoint, const struct reply_status *status,
                       const char *why); /* status NULL: why not */

@@ -112,7 +112,8 @@ enum kept_verdict feed_kept_judge(const struct feed *feed, struct fault *fault)
     uint64_t head = view_head(feed->view).n;
     bool reached = false;
     const uint8_t *known = feed_known_hash(feed, own->latest);
-    if (own->usable && known && memcmp(known, own->latest_hash, HASH_SIZE) != 0) {
+    if (own->usable && known && reply_has_hash(own->latest_hash) &&
+        memcmp(known, own->latest_hash, HASH_SIZE) != 0) {
         (void)other_hash(feed, feed_url(feed, feed->own), own->latest, own->latest_hash, fault);
         return KEPT_FORK;
     }

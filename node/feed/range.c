@@ -12,12 +12,16 @@
 
 /* --- the first range --- */
 
+/* Returns the first block from which the endpoints together have every one up to the leader's. */
 static uint64_t earliest_of_all(const struct feed *feed)
 {
-    uint64_t earliest = UINT64_MAX;
-    for (uint32_t e = 0; e < feed->endpoint_count; e++)
-        if (feed->endpoints[e].usable && feed->endpoints[e].earliest < earliest)
-            earliest = feed->endpoints[e].earliest;
+    uint64_t earliest = feed->endpoints[feed->leader].earliest;
+    for (uint32_t round = 0; round < feed->endpoint_count; round++)
+        for (uint32_t e = 0; e < feed->endpoint_count; e++) {
+            const struct endpoint *one = &feed->endpoints[e];
+            if (one->usable && one->earliest < earliest && one->latest + 1 >= earliest)
+                earliest = one->earliest;
+        }
     return earliest;
 }
 

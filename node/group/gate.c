@@ -55,20 +55,23 @@ static struct group_request describe_request(const struct agent *agent)
     bool signs_alone = is_validator && !shares_signer;
     bool is_asked_in_halt = has_halted_for_upgrade(agent) &&
                             (wanted.ms == 0 || agent->turn.obeyed_ms > agent->follow.block_seen_ms);
-    return (struct group_request){.now = now,
-                                  .clock = agent_now(),
-                                  .since = since,
-                                  .repeated =
-                                      group->repeated.ms > since.ms ? group->repeated : since,
-                                  .looked_after = group->stop.hooks_ended,
-                                  .installs = installs_version(agent),
-                                  .is_validator = is_validator,
-                                  .shares_signer = shares_signer,
-                                  .needs_permit = signs_alone && is_timed_by_chain,
-                                  .is_mute = signs_alone && is_validator_mute(agent),
-                                  .is_for_halt = group->stop.overrules || is_asked_in_halt,
-                                  .keeps_order = !group->stop.is_open,
-                                  .mute_since = {agent->alarm.evidence.made_ms}};
+    return (struct group_request){
+        .now = now,
+        .clock = agent_now(),
+        .since = since,
+        .repeated = group->repeated.ms > since.ms ? group->repeated : since,
+        .looked_after = group->stop.hooks_ended,
+        .installs = installs_version(agent),
+        .is_validator = is_validator,
+        .shares_signer = shares_signer,
+        .needs_permit = signs_alone && is_timed_by_chain,
+        .is_mute = signs_alone && is_validator_mute(agent),
+        .is_for_halt = group->stop.overrules || is_asked_in_halt,
+        .keeps_order = !group->stop.is_open,
+        .mute_since = {agent->alarm.evidence.made_ms},
+        .is_held_back =
+            agent->node.held_back_by > 0 && agent->node.held_back_by <= group->rule.terms.count,
+        .held_back_by = agent->node.held_back_by - 1};
 }
 
 /* The binary is asked only if that decides, and a member counts as lacking it until the answer. If it
@@ -107,6 +110,21 @@ void group_note_reboot(struct agent *agent)
 {
     if (agent->group)
         agent->group->repeated = group_now();
+    agent->node.held_back_by = 0;
+}
+
+enum group_telling group_judge_telling(struct agent *agent, const char *target)
+{
+    const struct agent_group *group = agent->group;
+    if (!group || !*target || group->rule.self == GROUP_NOBODY ||
+        !group->facts[group->rule.self].is_version_current)
+        return GROUP_TELLS_VERSIONS;
+    const char *present = group->facts[group->rule.self].version;
+    const char *name = *present ? guard_ask_version_name(agent, target) : "";
+    if (!name)
+        return GROUP_ASKS_VERSION;
+    return version_name_differs(*name ? name : target, present) ? GROUP_TELLS_VERSIONS
+                                                                : GROUP_CANNOT_TELL;
 }
 
 struct group_answer group_ask_rule(const struct agent *agent)
@@ -160,6 +178,7 @@ bool group_withholds_turn(struct agent *agent)
     if (m->errand == ERRAND_NONE) {
         group->wanted.ms = group->opened.ms = 0;
         group->told.reason = GROUP_GO;
+        agent->node.held_back_by = 0;
         return true;
     }
     if (group->wanted.ms == 0)
@@ -170,6 +189,9 @@ bool group_withholds_turn(struct agent *agent)
         return true;
     const struct group_answer answer = group_ask_rule(agent);
     bool waits = group_is_waited_for(agent, answer.reason);
+    if (answer.reason == GROUP_WAIT_RELAPSE ||
+        (answer.reason == GROUP_WAIT_UNCHANGED && !agent->guard.naming.ready))
+        agent->node.held_back_by = answer.member + 1;
     if (waits || group_allows(answer.reason))
         log_obstacle(agent, &answer);
     return waits || (answer.reason == GROUP_GO && has_halted_for_upgrade(agent));

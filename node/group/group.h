@@ -34,6 +34,11 @@ bool group_withholds_turn(struct agent *agent);
 /* Takes note that the operator's reboot was accepted, which forgives the losses up to now. */
 void group_note_reboot(struct agent *agent);
 
+enum group_telling { GROUP_TELLS_VERSIONS, GROUP_CANNOT_TELL, GROUP_ASKS_VERSION };
+/* Returns whether the members can tell this target from the present version by what nodes report. Only then do they see every rollback.
+ * While the target's binary is being asked, call it again. */
+enum group_telling group_judge_telling(struct agent *agent, const char *target);
+
 /* Takes note that an upgrade wants a restart without a halt, at a moment that the chain has chosen.
  * Returns whether it can begin now. */
 bool group_allows_restart(struct agent *agent);

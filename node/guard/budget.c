@@ -241,6 +241,11 @@ void guard_poll_budget(struct agent *agent)
     bool rests = agent_is_in_maintenance(agent);
     if (record->stage == TRIAL_NONE)
         return;
+    if (trial->lacks_budget && agent_is_ready(agent) && count_tolerated_misses(agent) >= 0) {
+        trial->lacks_budget = false;
+        guard_reinstate_budget(agent);
+        guard_save_trial(agent);
+    }
     if (rests && record->rests_since.ms == 0) {
         record->account.missed += guard_is_validator_paused(agent) ? 0 : trial->unseen;
         record->rests_since = agent_now();

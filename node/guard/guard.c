@@ -1,12 +1,12 @@
 /* Opens, closes and polls the parts of the guard (guard.h). */
 #include "node/guard/guard.h"
 
-bool guard_open(struct agent *agent, void (*on_evidence)(struct agent *agent), struct fault *fault)
+bool guard_open(struct agent *agent, struct fault *fault)
 {
     guard_load_trial(agent);
     guard_load_failure_cause(agent);
     guard_load_signing_copy(agent);
-    return guard_open_key(agent, on_evidence, fault);
+    return guard_open_key(agent, fault);
 }
 
 void guard_close(struct agent *agent)
@@ -17,6 +17,18 @@ void guard_close(struct agent *agent)
     guard_close_key(agent);
     guard_forget_version_name(agent);
     node_log_close(&agent->guard.cause.log);
+}
+
+/* A maintenance makes a failed turn history, and any step of a later change begins a new one. */
+static void poll_failure(struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    if (!agent->turn.started)
+        return;
+    if (coord_in_maintenance(m) && guard_has_open_failure(agent))
+        guard_set_failure_past(agent, true);
+    else if (m->errand == ERRAND_REBOOT || m->step == STEP_RESTORE)
+        guard_set_failure_past(agent, false);
 }
 
 void guard_poll(struct agent *agent)
@@ -39,5 +51,6 @@ void guard_poll(struct agent *agent)
     guard_poll_key(agent);
     guard_poll_budget(agent);
     guard_poll_trial(agent);
+    poll_failure(agent);
     guard_note_running_binary(agent, false);
 }

@@ -6,7 +6,7 @@
  *     cause.c     why is the node stuck?             --+--> trial.c  verdict_judge()  coord/verdict.h
  *     budget.c    which blocks has the change cost?  --+
  *     signing.c   what was signed last?              --+--> start.c  start_decide()   coord/start.h
- *     key.c       does the key sign elsewhere?       --+
+ *     key.c       does the key sign elsewhere?       --+    (key_internal.h lists its files)
  *
  * Its state is agent->guard (node/state/guard_state.h), and its files in agent.dir are
  * owner.json, signing-state.json, key.json and failure.json. */
@@ -17,10 +17,8 @@
 
 /* --- guard.c --- */
 
-/* Loads the guard's state from its files. Call this before the runtime is created.
- * on_evidence() is called again and again while guard_signs_elsewhere(). */
-MUST_CHECK bool guard_open(struct agent *agent, void (*on_evidence)(struct agent *agent),
-                           struct fault *fault);
+/* Loads the guard's state from its files. Call this before the runtime is created. */
+MUST_CHECK bool guard_open(struct agent *agent, struct fault *fault);
 /* Saves what is unsaved of the guard's state, and frees it. */
 void guard_close(struct agent *agent);
 /* Runs all of the guard's periodic checks. Call it each second. */
@@ -57,6 +55,11 @@ bool guard_is_node_stalled(const struct agent *agent);
 /* Returns how many blocks the chain has produced since `since` that the agent has not seen. It is
  * an estimate unless other nodes report their height. */
 uint64_t guard_count_unseen_blocks(const struct agent *agent, struct instant since);
+/* Returns whether the node has certainly stopped. One that does not answer might still sign, unless
+ * its driver knows that it has exited. */
+bool guard_is_node_down(const struct agent *agent);
+/* Returns whether the driver, the RPC or a lock shows that the node runs. */
+bool guard_is_node_seen_running(const struct agent *agent);
 
 /* --- cause.c --- */
 
@@ -92,12 +95,6 @@ void guard_forget_restoration(struct guard_signing *signing);
 
 /* --- signing.c --- */
 
-/* Returns whether the node has certainly stopped. One that does not answer might still sign, unless
- * its driver knows that it has exited. */
-bool guard_is_node_down(const struct agent *agent);
-/* Returns whether the driver, the RPC or a lock shows that the node runs. */
-bool guard_is_node_seen_running(const struct agent *agent);
-
 /* Reads the node's signing state a last time, saves the agent's copy if that has changed, and frees
  * it. */
 void guard_close_signing(struct agent *agent);
@@ -127,34 +124,41 @@ void guard_note_start(void *agent);
 
 /* --- key.c --- */
 
-MUST_CHECK bool guard_open_key(struct agent *agent, void (*on_evidence)(struct agent *agent),
-                               struct fault *fault);
+MUST_CHECK bool guard_open_key(struct agent *agent, struct fault *fault);
 void guard_close_key(struct agent *agent);
-/* Searches the latest blocks for the node's key, unless the node is at work. */
+/* Reads the node and asks the sources for the key's signatures, unless the node shows the chain's latest blocks. */
 void guard_poll_key(struct agent *agent);
+/* Judges the key's signature in a commit that the feed has read. */
+void guard_take_commit(struct agent *agent, const struct feed_commit *shown);
 
 /* Returns whether the node's present key has signed on a different host, and the operator has not
  * released the node since. */
 bool guard_signs_elsewhere(const struct agent *agent);
+/* Returns whether that is so, or might be, so that the node does not start before `unpause`. */
+bool guard_awaits_key_release(const struct agent *agent);
+/* Returns whether the key signs elsewhere, and anything shows that the node runs. */
+bool guard_does_second_signer_run(const struct agent *agent);
 /* Returns what the other nodes show of the key now. */
 struct key_sight guard_get_key_sight(const struct agent *agent);
-/* Returns the time after which a node that is down cannot have signed. */
-struct instant guard_get_down_since(const struct agent *agent);
+
+/* --- key_start.c --- */
 
 /* Adds to the facts of a start whether the key signs elsewhere, or other nodes are being asked. */
 void guard_add_key_facts(struct agent *agent, struct start_facts *facts);
 /* Records the signing state with which the node is about to start. */
 void guard_note_key_start(struct agent *agent);
+/* Returns the time after which a node that is down cannot have signed. */
+struct instant guard_get_down_since(const struct agent *agent);
 
 /* --- key_record.c --- */
 
-void guard_load_key_record(struct agent *agent);
-/* Writes key.json. If that fails, guard_poll_key() tries again. */
-void guard_save_key_record(struct agent *agent);
 /* Records that the key's signatures up to this time are accounted for. */
 void guard_settle_signatures(struct agent *agent, struct instant until);
 /* Forgets that the key has signed elsewhere, on the operator's word. */
 void guard_release_key(struct agent *agent);
+/* Returns whether someone has removed the file `signs-elsewhere` that the agent has written. */
+bool guard_is_key_mark_removed(const struct agent *agent);
+void guard_restore_key_mark(struct agent *agent);
 
 /* --- maintenance.c --- */
 
@@ -205,6 +209,15 @@ void guard_load_trial(struct agent *agent);
 /* Writes the record of the version's trial to owner.json. While a trial lasts, disk space is
  * reserved for the journal. */
 void guard_save_trial(struct agent *agent);
+
+/* Records whether the operator has moved on from the last failed turn, by `cancel` or a maintenance. */
+void guard_set_failure_past(struct agent *agent, bool is_past);
+/* Returns whether the last turn has failed, and the operator has not moved on since. */
+static inline bool guard_has_open_failure(const struct agent *agent)
+{
+    const struct trial_record *record = &agent->guard.trial.record;
+    return (agent->core.memory.failed || record->is_unrestored) && !record->is_failure_past;
+}
 
 /* Frees the disk space that was reserved for the journal during a trial. Returns false if there is
  * none. */

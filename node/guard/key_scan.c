@@ -5,14 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PRECOMMIT 3    /* the step of a commit's votes in a signing state */
-#define FRESH_MS 1500  /* a round that ended so lately need not be repeated for a start */
-#define STILL_BLOCKS 5 /* after so long without a block, the chain does not count as moving */
-#define STILL_MS 5000
-#define NEW_BLOCK_MS 20000
-#define OWN_RECENT_MS 120000 /* a node that catches up shows older blocks too, which say nothing */
-#define OWN_HASTE_MS 100     /* from its last block to its first vote a node takes about a second */
-#define OWN_NEAR_MS 3600000  /* a node that is further behind is asked without haste */
+#include "coord/source.h"
+
+#define PRECOMMIT 3   /* the step of a commit's votes in a signing state */
+#define FRESH_MS 1500 /* a round that ended so lately need not be repeated for a start */
+#define SOURCES_MAX (RPC_ENDPOINTS_MAX + SETTINGS_LIST_MAX)
 
 enum source_kind { SOURCE_OWN, SOURCE_OTHER, SOURCE_MEMBER };
 
@@ -25,10 +22,9 @@ struct source_memory {
     uint64_t head;
     struct instant head_time;
     int64_t rose_ms;
-    uint64_t read_to;    /* the latest complete commit that was searched */
-    uint64_t signed_at;  /* the latest commit with the key's address */
-    uint64_t foreign_at; /* the latest one whose signature is foreign */
-    uint32_t quiet;
+    uint64_t read_from, read_to; /* the first and the latest complete commit that was searched */
+    uint64_t searched_to;        /* that latest one, when a round last ended */
+    uint64_t signed_at;          /* the latest commit with the key's address */
 };
 
 struct source {
@@ -94,6 +90,7 @@ static void end_round(struct source *source, bool has_answered)
     drop_commit(source);
     source->called = NULL;
     source->seen.has_answered = has_answered;
+    source->seen.searched_to = source->seen.read_to;
     source->seen.finished_ms = zclock_mono();
     source->scan->config.round_ended(source->scan->config.owner);
 }
@@ -119,25 +116,88 @@ static bool read_status(const struct rpc_answer *answer, struct reply_status *st
 
 /* --- commits --- */
 
+/* Finds the key's vote in a commit. A vote for no block is a signature too. */
+static bool find_vote(const struct key_scan *scan, const struct commit *commit, uint32_t *index)
+{
+    for (*index = 0; *index < commit->count; ++*index) {
+        const struct commit_sig *sig = &commit->sigs[*index];
+        if (sig->flag != COMMIT_ABSENT &&
+            memcmp(sig->address, scan->target.address, ADDRESS_SIZE) == 0)
+            return true;
+    }
+    return false;
+}
+
+static struct key_signature read_signature(const struct commit *commit, uint32_t index)
+{
+    return (struct key_signature){{(uint64_t)commit->height, (uint32_t)commit->round, PRECOMMIT},
+                                  {time_stamp_ms(&commit->sigs[index].time)}};
+}
+
+static bool is_signature_genuine(const struct key_scan *scan, const struct commit *commit,
+                                 uint32_t index)
+{
+    const struct commit_sig *sig = &commit->sigs[index];
+    uint8_t vote[COMMIT_VOTE_MAX];
+    size_t size = commit_vote_bytes(commit, scan->target.chain_id, index, vote);
+    return scan->has_public_key && sig->signature_size == ED25519_SIGNATURE_SIZE &&
+           ed25519_verify(scan->public_key, sig->signature, vote, size);
+}
+
+/* Adds the key's vote to the history, unless a different node shows it and it is false. */
+static void take_vote(struct key_scan *scan, const struct commit *commit, uint32_t index,
+                      struct key_vote vote)
+{
+    vote.signature = read_signature(commit, index);
+    if (!key_is_in_question(scan->config.history, vote.signature))
+        return;
+    if (!vote.is_proven && !scan->target.is_other_kind) {
+        if (!is_signature_genuine(scan, commit, index))
+            return;
+        vote.is_proven = true;
+    }
+    key_take_vote(scan->config.history, vote);
+    scan->config.found_vote(scan->config.owner);
+}
+
+/* Keeps the public key if it is the target's. It needs no trust, as the address is its hash. */
+static void take_public_key(struct key_scan *scan, const struct member *member)
+{
+    uint8_t address[ADDRESS_SIZE];
+    if (scan->has_public_key)
+        return;
+    memcpy(scan->public_key, member->public_key, ED25519_KEY_SIZE);
+    member_address(scan->public_key, address);
+    scan->has_public_key = memcmp(address, scan->target.address, ADDRESS_SIZE) == 0;
+}
+
+void key_scan_take_commit(struct key_scan *scan, const struct feed_commit *shown)
+{
+    uint32_t index;
+    key_take_block_time(scan->config.history, (struct instant){time_stamp_ms(&shown->header->time)},
+                        zclock_mono());
+    if (!find_vote(scan, shown->commit, &index))
+        return;
+    take_public_key(scan, &shown->signers[index]);
+    take_vote(scan, shown->commit, index,
+              (struct key_vote){.is_final = true, .is_proven = shown->is_own});
+}
+
 /* Counts the commit that was searched, and asks for the next one or ends the round. The latest commit is still incomplete: it can show a
  * signature, but not that there is none. */
 static void continue_with_next_commit(struct source *source)
 {
     struct source_memory *seen = &source->seen;
-    uint64_t height = (uint64_t)source->commit.height, above = source->scan->wish.above;
-    if (height <= seen->foreign_at)
-        seen->quiet = 0;
-    else if (source->height > 0)
-        seen->quiet++;
+    uint64_t above = source->scan->wish.above;
     if (source->height > 0)
         seen->read_to = source->height;
+    if (seen->read_from == 0)
+        seen->read_from = source->height;
     uint64_t next = height_before(height_at(seen->head), KEY_QUIET_BLOCKS).n;
     if (next <= above)
         next = above + 1 < seen->head ? above + 1 : seen->head - 1;
     if (next <= seen->read_to)
         next = seen->read_to + 1;
-    else if (next > seen->read_to + 1)
-        seen->quiet = 0; /* blocks were skipped */
     drop_commit(source);
     if (next > 0 && next < seen->head)
         ask_commit(source, next);
@@ -145,42 +205,15 @@ static void continue_with_next_commit(struct source *source)
         end_round(source, true);
 }
 
-/* Has the owner judge the verified signature, now that the own node has answered or not. */
-static void on_own_status_after_signature(void *owner, const struct rpc_answer *answer)
+static void take_sources_vote(struct source *source)
 {
-    struct source *source = owner;
-    const struct key_scan_config *config = &source->scan->config;
-    const struct commit *commit = &source->commit;
-    const struct key_signature signature = {
-        {(uint64_t)commit->height, (uint32_t)commit->round, PRECOMMIT},
-        {time_stamp_ms(&commit->sigs[source->index].time)}};
-    struct reply_status own;
-    if (config->judge(config->owner, signature, read_status(answer, &own) ? &own : NULL))
-        source->seen.foreign_at = signature.point.height;
+    const struct key_vote vote = {.is_final = (uint64_t)source->commit.height < source->seen.head,
+                                  .is_proven = source->kind == SOURCE_OWN};
+    take_vote(source->scan, &source->commit, source->index, vote);
     continue_with_next_commit(source);
 }
 
-static bool is_signature_genuine(const struct source *source)
-{
-    const struct key_scan *scan = source->scan;
-    const struct commit_sig *sig = &source->commit.sigs[source->index];
-    uint8_t vote[COMMIT_VOTE_MAX];
-    if (scan->target.is_other_kind)
-        return true;
-    size_t size = commit_vote_bytes(&source->commit, scan->target.chain_id, source->index, vote);
-    return scan->has_public_key && sig->signature_size == ED25519_SIGNATURE_SIZE &&
-           ed25519_verify(scan->public_key, sig->signature, vote, size);
-}
-
-static void verify_signature(struct source *source)
-{
-    if (is_signature_genuine(source))
-        call_node(source, source->scan->sources, "status", NULL, on_own_status_after_signature);
-    else
-        continue_with_next_commit(source);
-}
-
-/* Takes the public key from a page of the validator set. It needs no trust, as the address is its hash. */
+/* Takes the public key from a page of the validator set. */
 static void on_validators(void *owner, const struct rpc_answer *answer)
 {
     struct source *source = owner;
@@ -189,42 +222,27 @@ static void on_validators(void *owner, const struct rpc_answer *answer)
     struct fault unused;
     if (answer->outcome == RPC_OK)
         (void)!reply_validators(answer->result, &page, &unused);
-    for (uint32_t i = 0; i < page.count && !scan->has_public_key; i++) {
-        uint8_t address[ADDRESS_SIZE];
-        memcpy(scan->public_key, page.members[i].public_key, ED25519_KEY_SIZE);
-        member_address(scan->public_key, address);
-        scan->has_public_key = memcmp(address, scan->target.address, ADDRESS_SIZE) == 0;
-    }
+    for (uint32_t i = 0; i < page.count; i++)
+        take_public_key(scan, &page.members[i]);
     reply_validators_destroy(&page);
     if (scan->has_public_key)
-        verify_signature(source);
+        take_sources_vote(source);
     else
         end_round(source, false);
-}
-
-/* Finds the key's vote in the source's commit. A vote for no block is a signature too. */
-static bool find_vote(struct source *source)
-{
-    for (source->index = 0; source->index < source->commit.count; source->index++) {
-        const struct commit_sig *sig = &source->commit.sigs[source->index];
-        if (sig->flag != COMMIT_ABSENT &&
-            memcmp(sig->address, source->scan->target.address, ADDRESS_SIZE) == 0)
-            return true;
-    }
-    return false;
 }
 
 static void search_commit(struct source *source)
 {
     const struct key_scan *scan = source->scan;
     uint64_t height = (uint64_t)source->commit.height;
-    bool has_vote = find_vote(source);
+    bool has_vote = find_vote(scan, &source->commit, &source->index);
     if (has_vote && height > source->seen.signed_at)
         source->seen.signed_at = height;
-    if (!has_vote || height <= scan->wish.above || height <= source->seen.foreign_at)
+    if (!has_vote ||
+        !key_is_in_question(scan->config.history, read_signature(&source->commit, source->index)))
         continue_with_next_commit(source);
-    else if (scan->has_public_key || scan->target.is_other_kind)
-        verify_signature(source);
+    else if (scan->has_public_key || scan->target.is_other_kind || source->kind == SOURCE_OWN)
+        take_sources_vote(source);
     else
         call_node(source, source, "validators",
                   params_page(source->commit.height, source->index / REPLY_PAGE + 1),
@@ -258,14 +276,10 @@ static void record_head(struct source *source, const struct header *header)
     if (head <= seen->head)
         return;
     seen->head_time.ms = time_stamp_ms(&header->time);
+    key_take_block_time(source->scan->config.history, seen->head_time, zclock_mono());
     if (seen->head > 0)
         seen->rose_ms = zclock_mono();
     seen->head = head;
-}
-
-static int64_t measure_head_age_ms(const struct source *source)
-{
-    return instant_since((struct instant){zclock_time()}, source->seen.head_time);
 }
 
 static void on_commit(void *owner, const struct rpc_answer *answer)
@@ -285,10 +299,7 @@ static void on_commit(void *owner, const struct rpc_answer *answer)
     }
     if (source->height == 0)
         record_head(source, &header);
-    if (source->kind == SOURCE_OWN && measure_head_age_ms(source) > OWN_RECENT_MS)
-        end_round(source, true);
-    else
-        search_commit(source);
+    search_commit(source);
 }
 
 static void ask_commit(struct source *source, uint64_t height)
@@ -375,46 +386,77 @@ static void begin_round_if_due(struct source *source, int64_t interval_ms)
 void key_scan_ask(struct key_scan *scan, const struct key_scan_wish *wish)
 {
     struct source *own = scan->sources;
-    bool is_far_behind = own->seen.head > 0 && measure_head_age_ms(own) > OWN_NEAR_MS;
+    struct instant own_time = wish->own_height > 0 ? wish->own_time : scan->wish.own_time;
     scan->wish = *wish;
+    scan->wish.own_time = own_time;
     for (uint32_t i = 1; i < scan->count; i++)
         begin_round_if_due(&scan->sources[i], wish->interval_ms);
-    const struct key_sight sight = key_scan_summarize(scan);
-    if (wish->asks_own && !sight.has_answer)
-        begin_round_if_due(own, is_far_behind ? FRESH_MS : OWN_HASTE_MS);
+    if (wish->own_height > wish->above && wish->own_height != own->seen.head)
+        begin_round_if_due(own, 0);
 }
 
-/* Returns whether the source's chain has had a new block lately. A block's time is that of the previous block's votes, and serves until the
- * source was seen to rise. */
+/* Returns whether the chain of a witness has had a new block lately. A block's time is that of the previous block's votes, and serves until
+ * the source was seen to rise. */
 static bool shows_new_blocks(const struct source *source)
 {
     const struct source_memory *seen = &source->seen;
-    int64_t blocks_ms = STILL_BLOCKS * source->scan->wish.pace_ms;
+    int64_t blocks_ms = SOURCE_BEHIND_BLOCKS * source->scan->wish.pace_ms;
     int64_t age_ms =
-        seen->rose_ms != 0 ? zclock_mono() - seen->rose_ms : measure_head_age_ms(source);
-    return seen->has_answered && age_ms < (blocks_ms > STILL_MS ? blocks_ms : STILL_MS);
+        seen->rose_ms != 0 ? zclock_mono() - seen->rose_ms : zclock_time() - seen->head_time.ms;
+    return age_ms < (blocks_ms > SOURCE_BEHIND_MS ? blocks_ms : SOURCE_BEHIND_MS);
 }
 
-struct key_sight key_scan_summarize(const struct key_scan *scan)
+/* Returns how many blocks after the latest foreign signature the source has shown. */
+static uint32_t count_quiet_blocks(const struct source_memory *seen, uint64_t foreign_at)
+{
+    uint64_t after = seen->read_from > foreign_at ? seen->read_from - 1 : foreign_at;
+    uint64_t quiet = height_before(height_at(seen->searched_to), after).n;
+    return quiet < KEY_QUIET_BLOCKS ? (uint32_t)quiet : KEY_QUIET_BLOCKS;
+}
+
+/* Adds what a witness has shown. The one that has read most counts the quiet blocks, so that a slow one holds nothing up. */
+static void add_witness(const struct source *source, uint64_t foreign_at, struct key_sight *sight)
+{
+    const struct source_memory *seen = &source->seen;
+    uint32_t quiet = count_quiet_blocks(seen, foreign_at);
+    sight->has_answer = true;
+    sight->is_signing_now |=
+        seen->signed_at > 0 && seen->signed_at + 1 >= seen->head &&
+        source_is_block_recent(seen->head_time, (struct instant){zclock_time()},
+                               source->scan->wish.pace_ms);
+    if (!shows_new_blocks(source))
+        return;
+    sight->sees_new_blocks = true;
+    if (quiet > sight->quiet)
+        sight->quiet = quiet;
+}
+
+struct key_sight key_scan_summarize(const struct key_scan *scan, uint64_t foreign_at)
 {
     struct key_sight sight = {.has_sources = scan->count > 1};
+    struct instant shown[SOURCES_MAX] = {scan->wish.own_time};
+    const struct sources all = {shown, scan->count, {zclock_time()}, scan->wish.pace_ms};
+    uint64_t lowest_head = UINT64_MAX;
+    for (uint32_t i = 1; i < scan->count; i++)
+        shown[i] = scan->sources[i].seen.head_time;
     for (uint32_t i = 1; i < scan->count; i++) {
         const struct source *source = &scan->sources[i];
         const struct source_memory *seen = &source->seen;
         bool is_fresh = seen->finished_ms != 0 && zclock_mono() - seen->finished_ms < FRESH_MS;
-        sight.has_answer |= seen->has_answered;
         sight.is_answer_due |=
             source->called && !is_fresh && zclock_mono() - seen->asked_ms < KEY_WAIT_MS;
         sight.is_unasked |= seen->finished_ms == 0;
         sight.has_twin |= seen->is_twin;
-        sight.is_signing_now |= seen->has_answered && seen->signed_at > 0 &&
-                                seen->signed_at + 1 >= seen->head &&
-                                measure_head_age_ms(source) < NEW_BLOCK_MS;
-        if (shows_new_blocks(source) && (!sight.sees_new_blocks || seen->quiet < sight.quiet)) {
-            sight.sees_new_blocks = true;
-            sight.quiet = seen->quiet;
-        }
+        if (!seen->has_answered || !source_is_witness(&all, i))
+            continue;
+        add_witness(source, foreign_at, &sight);
+        if (seen->head < lowest_head)
+            lowest_head = seen->head;
     }
+    /* No source can invent quiet blocks that a different witness does not have. */
+    uint64_t most = height_before(height_at(lowest_head), foreign_at).n;
+    if (most < sight.quiet)
+        sight.quiet = (uint32_t)most;
     return sight;
 }
 
@@ -432,6 +474,7 @@ void key_scan_aim(struct key_scan *scan, const struct key_target *target)
 {
     scan->target = *target;
     scan->has_public_key = false;
+    scan->wish.own_time.ms = 0;
     for (uint32_t i = 0; i < scan->count; i++) {
         cancel_round(&scan->sources[i]);
         scan->sources[i].seen = (struct source_memory){.head = 0};

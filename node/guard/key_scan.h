@@ -1,18 +1,20 @@
-/* Searches the latest blocks for signatures of one key. It needs neither the feed nor the journal, so it works before a node's first start.
+/* Finds the signatures of one key in commits, and adds them to its history (coord/key_history.h). It takes the feed's commits, and can read
+ * the latest ones by itself. For that it needs neither the feed nor the journal, so it works before a node's first start.
  *
  * A source is the agent's own node, a node of chain.others, or a member of the group. Each is asked by itself, so that none can hide what
  * another one shows. One round with a source:
  *
  *     status (members) --> latest commit --> the commits before it that are new, ten at most
  *         |                      |
- *         | has the key          | has the key's address --> the public key, once --> verified?
- *         v                      v
- *     status of the own node, which is asked afterwards --> found_twin(), judge()
+ *         | has the key          | has the key's address --> the public key, once --> verified? --> found_vote()
+ *         v
+ *     status of the own node --> found_twin()
  */
 #ifndef STAGGER_NODE_GUARD_KEY_SCAN_H
 #define STAGGER_NODE_GUARD_KEY_SCAN_H
 
-#include "coord/key.h"
+#include "coord/key_history.h"
+#include "node/feed/feed.h"
 #include "node/rpc/reply.h"
 #include "node/rpc/rpc.h"
 #include "node/settings/settings.h"
@@ -22,7 +24,7 @@ struct key_scan;
 /* The key and the chain that are searched. */
 struct key_target {
     uint8_t address[ADDRESS_SIZE];
-    bool is_other_kind; /* not ed25519: its signatures cannot be verified, and are believed */
+    bool is_other_kind; /* not ed25519: its signatures cannot be verified */
     char chain_id[HEADER_CHAIN_ID_MAX];
 };
 
@@ -37,9 +39,9 @@ struct key_scan_config {
     zloop_t *loop;                   /* borrowed, as is rpc */
     struct rpc *rpc;                 /* its endpoints from 1 are chain.others */
     const struct settings *settings; /* only read in key_scan_create() */
+    struct key_history *history;     /* borrowed */
     void *owner;
-    /* Returns whether a signature is foreign. `own` is the own node's status after it; NULL if that does not answer. */
-    bool (*judge)(void *owner, struct key_signature signature, const struct reply_status *own);
+    void (*found_vote)(void *owner); /* the history has one more */
     /* Returns whether the member counts as a second signer. */
     bool (*found_twin)(void *owner, const struct key_twin *twin);
     void (*round_ended)(void *owner);
@@ -50,7 +52,8 @@ struct key_scan_wish {
     uint64_t above;      /* signatures up to this height need no judging */
     int64_t pace_ms;     /* between two blocks */
     int64_t interval_ms; /* a source whose latest round began within this time is left alone */
-    bool asks_own;       /* the own node is a source if no other one answers */
+    uint64_t own_height; /* the own node's latest block; 0: it does not answer */
+    struct instant own_time;
 };
 
 struct key_scan *key_scan_create(const struct key_scan_config *config);
@@ -63,7 +66,10 @@ void key_scan_aim(struct key_scan *scan, const struct key_target *target);
 /* Begins a round with each source for which one is due. */
 void key_scan_ask(struct key_scan *scan, const struct key_scan_wish *wish);
 
-/* Returns what the sources other than the own node have shown. */
-struct key_sight key_scan_summarize(const struct key_scan *scan);
+/* Takes a commit that the feed has read. */
+void key_scan_take_commit(struct key_scan *scan, const struct feed_commit *shown);
+
+/* Returns what the witnesses among the sources other than the own node have shown. Quiet blocks count from `foreign_at`. */
+struct key_sight key_scan_summarize(const struct key_scan *scan, uint64_t foreign_at);
 
 #endif

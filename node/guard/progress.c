@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "node/base/node_options.h"
+#include "node/driver/daemon.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
 #include "node/home/places.h"
@@ -74,6 +75,8 @@ static void on_peer_heights(void *owner, const struct rpc_answer *answer)
 {
     struct agent *agent = owner;
     agent->guard.progress.peers_ticket = 0;
+    if (answer->outcome != RPC_FAILED || !strstr(answer->text, "timed out"))
+        agent->guard.progress.unanswered_ms = 0;
     if (answer->outcome == RPC_OK)
         witness_take_own_peers(agent, answer->result);
 }
@@ -111,9 +114,12 @@ static void request_other_heights(struct agent *agent)
         witness_record_height(&progress->others, feed_head(agent->feed).n);
     if (is_fed && !takes_old_blocks(agent))
         return;
-    if (progress->answers && progress->peers_ticket == 0)
+    if (progress->answers && progress->peers_ticket == 0) {
         progress->peers_ticket =
             rpc_call(agent->rpc, "dump_consensus_state", NULL, 0, on_peer_heights, agent);
+        if (progress->peers_ticket != 0 && progress->unanswered_ms < progress->height_ms)
+            progress->unanswered_ms = progress->asked_ms;
+    }
     if (rpc_endpoint_count(agent->rpc) > 1 && progress->others_ticket == 0)
         progress->others_ticket = chain_compare(agent->chain, on_endpoints_compared, agent);
 }
@@ -216,6 +222,14 @@ bool guard_is_node_stalled(const struct agent *agent)
     const struct guard_progress *progress = &agent->guard.progress;
     return progress->height_ms != 0 &&
            !is_recent(progress->height_ms, compute_stall_threshold_ms(agent));
+}
+
+bool guard_is_node_executing(const struct agent *agent)
+{
+    const struct guard_progress *progress = &agent->guard.progress;
+    return progress->answers && progress->unanswered_ms != 0 &&
+           progress->unanswered_ms >= progress->height_ms &&
+           !is_recent(progress->unanswered_ms, ASK_MS);
 }
 
 bool guard_is_node_rising(const struct agent *agent)
@@ -331,4 +345,26 @@ uint64_t guard_count_unseen_blocks(const struct agent *agent, struct instant sin
     if (is_recent(progress->others.heard_ms, ASK_MS) && agent->follow.ready)
         return height_before(height_at(progress->others.height), view_head(agent_view(agent)).n).n;
     return (uint64_t)(ms / agent_pace_ms(agent));
+}
+
+bool guard_is_node_down(const struct agent *agent)
+{
+    enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_UNKNOWN;
+    if (runtime_driver(agent->settings)->is_parent)
+        return (agent->runtime ? runtime_pid(agent->runtime)
+                               : daemon_find(place_home(agent->settings))) == 0 &&
+               !node_progress_has_locked_databases(place_home(agent->settings));
+    bool has_ended =
+        health == RUNTIME_DOWN || (health != RUNTIME_UP && agent->guard.signing.was_stopped);
+    return has_ended && !node_progress_has_locked_databases(place_home(agent->settings));
+}
+
+bool guard_is_node_seen_running(const struct agent *agent)
+{
+    enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_UNKNOWN;
+    if (guard_is_node_down(agent))
+        return false;
+    return runtime_driver(agent->settings)->is_parent || health == RUNTIME_UP ||
+           agent->guard.progress.answers ||
+           node_progress_has_locked_databases(place_home(agent->settings));
 }

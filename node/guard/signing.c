@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "coord/source.h"
 #include "node/base/disk.h"
 #include "node/guard/guard.h"
 #include "node/home/places.h"
@@ -15,6 +16,7 @@
 #define READ_MS 10000
 #define FIND_MS 60000 /* the node's settings say where the file is */
 #define PASSED_BLOCKS 3
+#define NEAR_BLOCKS 1000  /* by which no node is ahead of a recent block */
 #define FAR_BLOCKS 100000 /* no trial lasts as long */
 
 /* --- facts about the node and the chain --- */
@@ -33,28 +35,6 @@ static void locate_signing_file(struct agent *agent)
         return;
     place_signed(home, path);
     s->path = strdup(path);
-}
-
-bool guard_is_node_down(const struct agent *agent)
-{
-    enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_UNKNOWN;
-    if (runtime_driver(agent->settings)->is_parent)
-        return (agent->runtime ? runtime_pid(agent->runtime)
-                               : daemon_find(place_home(agent->settings))) == 0 &&
-               !node_progress_has_locked_databases(place_home(agent->settings));
-    bool has_ended =
-        health == RUNTIME_DOWN || (health != RUNTIME_UP && agent->guard.signing.was_stopped);
-    return has_ended && !node_progress_has_locked_databases(place_home(agent->settings));
-}
-
-bool guard_is_node_seen_running(const struct agent *agent)
-{
-    enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_UNKNOWN;
-    if (guard_is_node_down(agent))
-        return false;
-    return runtime_driver(agent->settings)->is_parent || health == RUNTIME_UP ||
-           agent->guard.progress.answers ||
-           node_progress_has_locked_databases(place_home(agent->settings));
 }
 
 /* Returns the latest verified block if it proves that the network has restarted since the copy was
@@ -178,6 +158,7 @@ static void raise_signing_copy(struct agent *agent, struct signing_state *file)
         s->seen_block = view_head(view);
         s->seen_time = view_pulse(view, s->seen_block)->time;
     }
+    s->has_risen |= s->copy.content != NULL;
     guard_forget_restoration(s);
     signing_state_clear(&s->copy);
     s->copy = *file;
@@ -223,16 +204,19 @@ static void reset_after_network_restart(struct agent *agent, struct height block
     json_decref(at_block);
 }
 
-/* Returns whether a signing state lies far beyond both the copy and the chain. A version on trial
- * can bring such a file. As a copy it would outlast that version, and keep the validator from ever
- * signing again. */
+/* Returns whether a signing state lies far beyond both the copy and the chain, as one of a different
+ * chain does. As a copy it would outlast the mistake, and keep the validator from ever signing again.
+ * If no recent block shows where the chain is, the state has to be much further. */
 static bool is_implausible_height(const struct agent *agent, struct signing_point point)
 {
     const struct guard_signing *s = &agent->guard.signing;
-    return (agent->guard.trial.record.stage >= TRIAL_INSTALLED ||
-            point.height == s->made_up_height) &&
-           s->copy.content && point.height > s->copy.point.height + FAR_BLOCKS &&
-           point.height > guard_chain_height(agent) + FAR_BLOCKS;
+    const struct dated_block *latest = &agent->alarm.latest;
+    bool is_chain_seen = !agent->life.suspended &&
+                         source_is_block_recent(latest->time, agent_now(), agent_pace_ms(agent));
+    uint64_t margin = is_chain_seen ? NEAR_BLOCKS : FAR_BLOCKS;
+    return (s->copy.content || is_chain_seen) && point.height > s->copy.point.height + margin &&
+           point.height > latest->height + margin &&
+           point.height > guard_chain_height(agent) + margin;
 }
 
 /* Records whether the agent has seen the node's latest run. It has not if the file has risen while
@@ -258,8 +242,7 @@ static bool update_copy_from_file(struct agent *agent, bool is_down)
     if (is_read && (!s->is_owner_current || signing_is_lower(file.point, s->copy.point)))
         select_signing_copy(agent, &file);
     bool is_made_up = file.content && is_implausible_height(agent, file.point);
-    if (is_made_up)
-        s->made_up_height = file.point.height;
+    s->made_up_height = is_made_up ? file.point.height : 0;
     if (file.content && signing_is_lower(file.point, s->copy.point) && !is_down &&
         has_new_genesis(agent))
         guard_drop_signing_copy(agent);

@@ -7,6 +7,7 @@
 #include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
+#include "node/state/damage.h"
 #include "proto/base/encoding.h"
 
 #define NAME "signing-state.json"
@@ -15,12 +16,12 @@
 
 static json_t *build_copy_json(const struct guard_signing *s)
 {
-    return json_pack("{s:i, s:O?, s:o, s:o, s:b, s:b, s:o, s:I, s:b, s:O?, s:b, s:o*}", "version",
-                     1, "state", s->copy.content, "key", json_text(s->owner.key), "network",
-                     json_text(s->owner.network), "final", s->is_final, "halted",
+    return json_pack("{s:i, s:O?, s:o, s:o, s:b, s:b, s:o, s:I, s:b, s:O?, s:b, s:b, s:o*}",
+                     "version", 1, "state", s->copy.content, "key", json_text(s->owner.key),
+                     "network", json_text(s->owner.network), "final", s->is_final, "halted",
                      s->has_chain_halted, "block", json_number(s->seen_block.n), "block_ms",
                      (json_int_t)s->seen_time.ms, "put_back", s->is_put_back, "replaced",
-                     s->replaced, "restart", s->needs_restart, "inherited",
+                     s->replaced, "restart", s->needs_restart, "risen", s->has_risen, "inherited",
                      s->is_file_inherited ? json_number(s->inherited_height) : NULL);
 }
 
@@ -31,6 +32,7 @@ static void read_copy_json(struct guard_signing *s, json_t *kept)
     snprintf(s->owner.key, sizeof s->owner.key, "%s", in_text(kept, "key"));
     snprintf(s->owner.network, sizeof s->owner.network, "%s", in_text(kept, "network"));
     s->has_chain_halted = in_bool(kept, "halted");
+    s->has_risen = in_bool(kept, "risen");
     s->seen_block = height_at((uint64_t)in_number(kept, "block"));
     s->seen_time.ms = in_number(kept, "block_ms");
 }
@@ -108,6 +110,7 @@ void guard_exchange_signing_copy(struct agent *agent, const struct signing_owner
     guard_forget_restoration(s);
     signing_state_clear(&s->copy);
     name_copy_aside(owner, name);
+    damage_check_file(agent, name, "the highest signing state of this key and chain");
     json_t *kept = json_load(agent_dir(agent), name);
     read_copy_json(s, kept);
     if (!kept)

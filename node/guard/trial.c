@@ -597,7 +597,7 @@ void guard_judge_trial(struct agent *agent, struct coord_node *node)
     node->final = has_reached_upgrade(agent) || trial->record.has_switched;
     node->young = node->unproven = true;
     if (agent_is_in_maintenance(agent) || guard_is_at_upgrade(agent) ||
-        guard_awaits_signing_choice(agent) || guard_signs_elsewhere(agent)) {
+        guard_awaits_signing_choice(agent) || guard_awaits_key_release(agent)) {
         reset_evidence(agent);
         return;
     }

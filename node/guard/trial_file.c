@@ -60,6 +60,7 @@ static void parse_trial_record(const json_t *kept, struct trial_record *record)
         .ran_before = in_fingerprint(kept, "ran_before"),
         .is_waived = in_bool(kept, "waived"),
         .is_unrestored = in_bool(kept, "unrestored"),
+        .is_failure_past = in_bool(kept, "failure_past"),
         .wants_return = in_bool(kept, "wants_return"),
         .last_height = (uint64_t)in_number(kept, "upgrade_height"),
         .was_upgrade_due = in_bool(kept, "upgrade_due"),
@@ -85,7 +86,7 @@ static json_t *build_trial_json(const struct agent *agent)
         json_array_append_new(failed, json_text(record->failed[i]));
     return json_pack(
         "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, s:o, s:I, s:b,"
-        " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o, s:o}",
+        " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o, s:o, s:b}",
         "version", 1, "stage", stages[record->stage], "target", json_text(record->version),
         "budget", account->budget == VERDICT_NO_BUDGET ? NULL : json_number(account->budget),
         "missed", json_number(account->missed), "share_before", (int)account->share_before,
@@ -100,7 +101,8 @@ static json_t *build_trial_json(const struct agent *agent)
         record->was_upgrade_due, "unrestored", record->is_unrestored, "patched_at",
         json_number(agent->witnesses.patched_at), "ran_before",
         json_fingerprint(record->ran_before), "switched_to", json_fingerprint(record->switched_to),
-        "way_back", build_way_back_json(&record->way_back));
+        "way_back", build_way_back_json(&record->way_back), "failure_past",
+        record->is_failure_past);
 }
 
 /* Passes the trial's stage and the node's earlier health to the runtime, which keeps the previous
@@ -123,6 +125,7 @@ void guard_load_trial(struct agent *agent)
     struct guard_trial *trial = &agent->guard.trial;
     json_t *kept = record_load_part(agent_dir(agent), RECORD_TRIAL);
     trial->is_loaded = json_is_object(kept);
+    trial->lacks_budget = json_is_false(kept);
     parse_trial_record(kept, &trial->record);
     agent->witnesses.patched_at = (uint64_t)in_number(kept, "patched_at");
     trial->evidence.has_signed_last = trial->record.has_signed_last;
@@ -158,4 +161,13 @@ void guard_save_trial(struct agent *agent)
     trial->is_unsaved = !record_save_part(dir, RECORD_TRIAL, build_trial_json(agent), NULL);
     trial->is_loaded = true;
     trial->saved_ms = zclock_mono();
+}
+
+void guard_set_failure_past(struct agent *agent, bool is_past)
+{
+    struct trial_record *record = &agent->guard.trial.record;
+    if (record->is_failure_past == is_past)
+        return;
+    record->is_failure_past = is_past;
+    guard_save_trial(agent);
 }

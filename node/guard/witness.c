@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "coord/source.h"
 #include "node/base/json_value.h"
 #include "node/base/node_options.h"
 #include "proto/base/input.h"
@@ -106,6 +107,21 @@ void witness_read_own_nodes(struct agent *agent, const char *home)
 
 /* --- chain.others --- */
 
+bool witness_is_other_current(const struct agent *agent, uint32_t endpoint)
+{
+    const struct chain_comparison *all = chain_comparison(agent->chain);
+    struct instant shown[RPC_ENDPOINTS_MAX] = {agent->alarm.latest.time};
+    const struct sources sources = {shown, all->count, agent_now(), agent_pace_ms(agent)};
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct chain_witness *one = &all->witnesses[i];
+        bool counts = one->answered && one->status.latest_height > 0 &&
+                      (i == endpoint || one->verdict == CHAIN_WELL);
+        if (counts && one->status.latest_time_ms > shown[i].ms)
+            shown[i].ms = one->status.latest_time_ms;
+    }
+    return source_is_witness(&sources, endpoint);
+}
+
 void witness_take_others(struct agent *agent)
 {
     const struct chain_comparison *all = chain_comparison(agent->chain);
@@ -114,7 +130,7 @@ void witness_take_others(struct agent *agent)
     for (uint32_t i = 1; i < all->count; i++) {
         const struct chain_witness *one = &all->witnesses[i];
         uint64_t height = (uint64_t)one->status.latest_height;
-        if (!one->answered || one->verdict != CHAIN_WELL)
+        if (one->verdict != CHAIN_WELL || !witness_is_other_current(agent, i))
             continue;
         if (height > best)
             best = height;
@@ -219,6 +235,10 @@ static void record_peer_count(struct agent_witnesses *all, const json_t *answer)
         return;
     all->peer_count = (uint32_t)json_array_size(peers);
     all->counted_ms = zclock_mono();
+    if (all->peer_count > 0)
+        all->alone_since_ms = 0;
+    else if (all->alone_since_ms == 0)
+        all->alone_since_ms = all->counted_ms;
     json_decref(peers);
 }
 
@@ -257,9 +277,14 @@ void witness_poll_peer_count(struct agent *agent)
 {
     struct agent_witnesses *all = &agent->witnesses;
     if (!agent->guard.progress.answers) {
-        all->counted_ms = all->count_asked_ms = 0;
+        all->counted_ms = all->count_asked_ms = all->alone_since_ms = 0;
         return;
     }
+    /* A node that has just started has no peers yet, and its next block disproves that number. */
+    if (all->peer_count == 0 && all->counted_ms != 0 &&
+        agent->guard.progress.rose_ms > all->counted_ms &&
+        all->count_asked_ms - all->alone_since_ms < COUNT_MS)
+        all->counted_ms = all->count_asked_ms = 0;
     if (all->count_ticket != 0 || is_within(all->counted_ms, COUNT_MS) ||
         is_within(all->count_asked_ms, COUNT_MS))
         return;
@@ -271,6 +296,16 @@ int64_t witness_count_peers(const struct agent *agent)
 {
     const struct agent_witnesses *all = &agent->witnesses;
     return is_within(all->counted_ms, COUNT_FRESH_MS) ? (int64_t)all->peer_count : -1;
+}
+
+int64_t witness_measure_alone_ms(const struct agent *agent)
+{
+    const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
+    bool needs_peers =
+        !view || agent_is_follower(agent) || view_pulse(view, view_head(view))->members > 1;
+    return needs_peers && witness_count_peers(agent) == 0
+               ? zclock_mono() - agent->witnesses.alone_since_ms + 1
+               : 0;
 }
 
 /* --- the proof --- */

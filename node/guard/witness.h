@@ -25,7 +25,9 @@ void witness_note_own_node(struct agent *agent, const char *node_id);
 /* Takes note of the own nodes that the config.toml in this home lists. */
 void witness_read_own_nodes(struct agent *agent, const char *home);
 
-/* Records the heights of the healthy nodes of chain.others, from the latest comparison. */
+/* Returns whether this node of chain.others shows the chain as it is now (coord/source.h), by the latest comparison. */
+bool witness_is_other_current(const struct agent *agent, uint32_t endpoint);
+/* Records the heights of those that do, from the latest comparison. */
 void witness_take_others(struct agent *agent);
 /* Records the number and the heights of the peers in the node's answer to dump_consensus_state. */
 void witness_take_own_peers(struct agent *agent, const json_t *dump);
@@ -36,6 +38,8 @@ void witness_take_member_peers(struct agent *agent, const json_t *dump);
 void witness_poll_peer_count(struct agent *agent);
 /* Returns how many peers the node has, or -1 if that is not known. */
 int64_t witness_count_peers(const struct agent *agent);
+/* Returns for how long the node has had no peers although it needs some, or 0. */
+int64_t witness_measure_alone_ms(const struct agent *agent);
 
 /* Returns whether strangers confirm that no block has come for `still_ms`. */
 bool witness_proves_halt(const struct agent *agent, int64_t still_ms);
@@ -47,6 +51,9 @@ bool witness_proves_halt(const struct agent *agent, int64_t still_ms);
 void guard_ask_for_heights(struct agent *agent);
 /* Returns whether they were asked lately, so that the peers of the group's members are wanted. */
 bool guard_wants_peer_heights(const struct agent *agent);
+
+/* Returns whether the node tells its status, and has long left the question about its consensus open. It does so while it executes a block. */
+bool guard_is_node_executing(const struct agent *agent);
 
 /* Returns whether the chain is proven to have halted, even if it is one that can idle. */
 bool guard_is_halt_proven(const struct agent *agent);

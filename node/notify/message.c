@@ -35,7 +35,7 @@ static const struct {
     [MESSAGE_SIGNING] = {"signing", "it misses blocks", "it signs again"},
     [MESSAGE_NETWORK] = {"network", "the network is short of validators",
                          "the network has its validators again"},
-    [MESSAGE_CARE] = {"care", "not urgent, look at it during the day", "that is fixed"},
+    [MESSAGE_CARE] = {"care", "not urgent, look at it during the day", "that is over"},
     [MESSAGE_PROPOSAL] = {"proposal", "an upgrade is being voted on", "the vote has ended"},
     [MESSAGE_TEST] = {"test", "a test", "a test is over"},
 };

@@ -44,6 +44,15 @@ struct reply_status {
     bool head_only;
 };
 
+/* Returns whether a status has told a hash. A node that could not store its latest block, as on a full disk, tells none. */
+static inline bool reply_has_hash(const uint8_t hash[HASH_SIZE])
+{
+    uint8_t any = 0;
+    for (size_t i = 0; i < HASH_SIZE; i++)
+        any |= hash[i];
+    return any != 0;
+}
+
 struct reply_validators { /* one page */
     int64_t height;
     struct member *members;

@@ -116,7 +116,7 @@ static void on_pre(void *owner, bool ok, const char *text)
 {
     struct runtime *runtime = owner;
     assert(runtime->phase == PHASE_PRE);
-    if (ok)
+    if (ok || runtime->job.is_urgent)
         step_drive(runtime);
     else
         step_end(runtime, false, text);
@@ -231,6 +231,8 @@ static void job_begin(struct runtime *runtime, const struct runtime_job *job)
     enum coord_step_kind step = job->step;
     assert(runtime->phase == PHASE_IDLE);
     runtime->job = *job;
+    runtime->job.is_urgent = step == STEP_STOP && runtime->config.facts->must_not_sign &&
+                             runtime->config.facts->is_restart;
     runtime->again =
         runtime->begun && step == STEP_START && (health == RUNTIME_UP || health == RUNTIME_UNKNOWN);
     runtime->begun = runtime->is_unrestored = runtime->has_started = false;
@@ -254,12 +256,17 @@ void runtime_step(struct runtime *runtime, enum coord_step_kind step)
         job_begin(runtime, &job);
 }
 
-void runtime_stop_at_once(struct runtime *runtime)
+void runtime_kill(struct runtime *runtime)
 {
-    job_begin(runtime, &(struct runtime_job){.step = STEP_STOP,
-                                             .target = "",
-                                             .previous = runtime->previous,
-                                             .is_urgent = true});
+    if (runtime->driver->kill)
+        runtime->driver->kill(runtime->state);
+    if (runtime->phase == PHASE_IDLE || runtime->job.step != STEP_STOP)
+        return;
+    runtime->job.is_urgent = true;
+    if (runtime->phase == PHASE_PRE && runtime->runs[0].errand)
+        errand_end(runtime->runs[0].errand);
+    else if (runtime->phase == PHASE_STAYS)
+        wake_set(runtime->wake, 0);
 }
 
 bool runtime_is_starting(const struct runtime *runtime)

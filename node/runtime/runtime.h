@@ -24,7 +24,7 @@
  * notes them before the driver is asked, RESTORE goes back to them.
  *
  * The node outlives the agent: an agent that dies or is stopped leaves it running, and the next one takes it over.
- * Nothing but a step ever stops the node, but for process.on_stop = stop.
+ * Nothing but a step ever stops the node, but for runtime_kill() and process.on_stop = stop.
  *
  * Invariants:
  *   U1 each runtime_step() ends in exactly one ended(), never from within the call.
@@ -107,6 +107,7 @@ struct runtime_facts {
     bool is_in_sync;         /* the node follows the chain now */
     bool has_logged_failure; /* since its latest block */
     bool is_silent;          /* it does not answer, and its log shows no failure */
+    bool must_not_sign; /* its key signs elsewhere, so a STOP waits for no hook and no permit */
 };
 
 struct runtime_job;
@@ -196,8 +197,9 @@ const char *runtime_previous(const struct runtime *runtime); /* "" for none */
 /* Carries out a step; STEP_NONE is none. A step under way must have ended. */
 void runtime_step(struct runtime *runtime, enum coord_step_kind step);
 
-/* Carries out the step STOP without hooks.pre_stop and without config.stays_ms(), since the node must not sign. */
-void runtime_stop_at_once(struct runtime *runtime);
+/* Ends the node now, as far as the driver can, whatever step is in progress. The node is not asked and not woken, since it would sign once
+ * more. A STOP in progress no longer waits for its hook or permit. Otherwise one has to follow. */
+void runtime_kill(struct runtime *runtime);
 
 /* Forgets the previous version, with its settings and the name of its backup. The target stays. */
 MUST_CHECK bool runtime_forget_way_back(struct runtime *runtime, struct fault *fault);
@@ -297,7 +299,7 @@ struct runtime_job {
     const char *target, *previous; /* "" for none */
     bool upgrade, back;            /* runtime_upgrade(): target is a version */
     bool is_switch;                /* at an upgrade's height */
-    bool is_urgent;                /* runtime_stop_at_once() */
+    bool is_urgent;                /* it stops a node that must not sign */
     bool only_starts;              /* the driver has done the rest of the step */
 };
 

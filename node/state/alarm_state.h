@@ -75,7 +75,8 @@ struct agent_witnesses {
     uint32_t peer_count;
     int64_t counted_ms, count_asked_ms; /* 0: never */
     uint64_t count_ticket;
-    int64_t failed_ms; /* when the node's log first showed its present failure */
+    int64_t alone_since_ms; /* since when it has had none; 0: it has some */
+    int64_t failed_ms;      /* when the node's log first showed its present failure */
     /* The last block of the halt in which the version on trial was installed; 0: there was none.
      * owner.json keeps it. */
     uint64_t patched_at;

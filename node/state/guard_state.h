@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "coord/key.h"
+#include "coord/key_history.h"
 #include "coord/start.h"
 #include "coord/verdict.h"
 #include "node/driver/node_log.h"
@@ -36,6 +36,8 @@ struct guard_progress {
     struct height_report peers, others; /* the node's peers; the nodes of chain.others */
     uint64_t peers_ticket, others_ticket;
     int64_t asked_ms;
+    int64_t
+        unanswered_ms; /* since when the node has left the question about its peers open; or 0 */
     int64_t idle_ms;   /* how long its config.toml lets the chain wait for transactions */
     int64_t config_ms; /* when that was read */
 };
@@ -70,6 +72,7 @@ struct guard_signing {
     bool is_put_back;         /* the copy was restored, and the node has signed nothing since */
     json_t *replaced;         /* the file before that; NULL: it was missing */
     bool needs_restart;       /* the node runs on a state that no longer counts */
+    bool has_risen;           /* the agent has seen the node's file rise */
     /* The file is still that of the previous key or chain, and has this height. */
     bool is_file_inherited;
     uint64_t inherited_height;
@@ -82,7 +85,7 @@ struct guard_signing {
     bool is_owner_current;   /* `owner` was read since the node's last start */
     bool is_file_lower;      /* than the copy, at the latest reading */
     uint64_t down_height;    /* of the chain when the node was first seen down */
-    uint64_t made_up_height; /* in the state file of a version on trial; 0: none was seen */
+    uint64_t made_up_height; /* of the node's file, if that cannot be true; otherwise 0 */
 };
 
 /* What has shown that the node's key signs on a different host. */
@@ -91,31 +94,35 @@ struct key_evidence {
     char key[2 * ADDRESS_SIZE + 1]; /* "": whichever the node has */
     struct key_signature signature; /* the latest; height 0: there is none */
     char member[200];               /* of the group, which ran with the key; "": none */
+    bool is_marked;                 /* the file `signs-elsewhere` was written */
 };
 
-/* Whether the node's key signs elsewhere (coord/key.h). */
+/* Whether the node's key signs elsewhere (coord/key_history.h). */
 struct guard_key {
-    /* These are stored. */
+    /* These are stored, and so is a part of the history. */
     struct key_evidence evidence;
-    struct instant settled_until;
-    bool is_state_unused; /* the node signs, and the signing state in its home does not follow */
+    bool is_in_doubt; /* the file that the node used has stood still while the key signed */
     bool is_unsaved;
-    /* These serve the search. */
+    struct key_history history;
+    /* These say what is watched. */
     bool is_local; /* the node has a key, and no remote signer */
     char address[2 * ADDRESS_SIZE + 1], chain_id[CHAIN_ID_MAX];
+    struct instant genesis;
+    char *state_path; /* NULL: the node's home is not known */
+    int64_t identified_ms;
+    /* These serve the readings and the sources. */
     struct key_scan *scan;
     struct wake *wake;
-    void (*on_evidence)(struct agent *agent);
-    bool is_searching, has_seen_node_run;
-    int64_t opened_ms, identified_ms, checked_ms;
-    int64_t ran_ms;        /* when the node could last have voted */
-    int64_t started_ms;    /* by the agent; 0: the search after that has ended */
-    int64_t stopped_ms;    /* by the agent, because of the evidence */
-    int64_t gate_asked_ms; /* when a start last asked, */
-    int64_t gate_since_ms; /* and since when it has been asking */
-    bool is_start_state_known;
-    struct signing_point state_at_start;
-    struct signing_point state_at_work; /* when the node was last seen signing */
+    struct key_reading reading; /* the latest that has asked the node, */
+    uint64_t ticket;            /* while it waits for the answer */
+    int64_t current_ms;         /* when the node last showed the chain's latest block */
+    int64_t hastes_until_ms;
+    /* These serve starts and releases. */
+    bool has_seen_node_run;
+    int64_t opened_ms;
+    int64_t gate_asked_ms;       /* when a start last asked, */
+    int64_t gate_since_ms;       /* and since when it has been asking */
+    struct instant mark_removed; /* when that was noticed; 0: it was not */
 };
 
 enum trial_stage {
@@ -159,6 +166,7 @@ struct trial_record {
     bool has_started;           /* the node has been started since the change began */
     bool is_waived;             /* the operator wants no budget for the requested change */
     bool is_unrestored;   /* the node was started although the previous version has not returned */
+    bool is_failure_past; /* the operator has moved on from the last failed turn */
     bool wants_return;    /* the operator has asked for the previous version */
     uint64_t last_height; /* of an upgrade, after which no version returns; 0: none is known */
     bool was_upgrade_due; /* its plan still stood at that height, or the node has halted there */
@@ -171,6 +179,7 @@ struct trial_record {
 struct guard_trial {
     struct trial_record record;
     bool is_loaded, is_unsaved;
+    bool lacks_budget; /* its record was damaged, and no new budget is fixed yet */
     int64_t saved_ms;
     int64_t looked_ms; /* at the running executable */
     struct verdict_evidence evidence;

@@ -94,6 +94,17 @@ void agent_say(struct agent *agent, enum coord_level level, const char *format, 
         agent->config.say(agent->config.owner, level, line->text);
 }
 
+static void note_trouble(struct agent *agent, const char text[FAULT_MAX])
+{
+    struct agent_log *log = &agent->log;
+    if (!*text)
+        log->trouble_since_ms = 0;
+    else if (agent_measure_trouble_ms(agent) == 0)
+        log->trouble_since_ms = zclock_mono() - 1;
+    log->trouble_ms = zclock_mono();
+    snprintf(log->trouble, sizeof log->trouble, "%s", text);
+}
+
 /* Stores the sentence that says what the agent waits for, and announces a change. It is logged only
  * if it differs in substance from the last one. `progresses` marks normal progress. */
 static void set_waiting_status(struct agent *agent, bool progresses, const char *format,
@@ -102,11 +113,12 @@ static void set_waiting_status(struct agent *agent, bool progresses, const char 
     char text[FAULT_MAX];
     vsnprintf(text, sizeof text, format, list);
     bool is_new = text_gist(text) != text_gist(agent->log.waiting_for);
+    if (!progresses)
+        note_trouble(agent, text);
     agent->log.progresses = progresses;
     if (strcmp(text, agent->log.waiting_for) == 0)
         return;
     memcpy(agent->log.waiting_for, text, sizeof text);
-    agent->log.waits_ms = zclock_mono();
     if (text[0] && is_new)
         agent_say(agent, LEVEL_UNUSUAL, "%s", text);
     agent_changed(agent);

@@ -4,9 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define TROUBLE_GAP_MS 20000 /* of progress, after which a problem is over */
 #define IDLE_CHAIN_MS 660000 /* a chain without empty blocks makes one every ten minutes */
 #define TX_BLOCK_MS 30000    /* a transaction causes a block within this time on any chain */
 #define STILL_BLOCKS 5
+#define SLOW_SHARE 8       /* one in so many blocks can be slow on any chain */
+#define SLOW_ROUND_MS 5000 /* a block takes so long if its proposer is down */
 
 const struct chain_facts *agent_facts(const struct agent *agent)
 {
@@ -169,11 +172,10 @@ static int compare_gaps(const void *a, const void *b)
     return (*x > *y) - (*x < *y);
 }
 
-int64_t agent_block_ms(const struct agent *agent)
+/* Writes the times between the view's blocks, the shortest first, and returns their number. */
+static size_t list_gaps(const struct agent *agent, int64_t gaps[VIEW_BLOCKS_KEPT])
 {
-    /* The median is used so that an outage among the gaps changes nothing. */
     const struct view *view = agent_view(agent);
-    int64_t gaps[VIEW_BLOCKS_KEPT];
     size_t count = 0;
     if (!view) /* the blocks are about to be read again */
         return 0;
@@ -183,10 +185,16 @@ int64_t agent_block_ms(const struct agent *agent)
         gaps[count++] = instant_since(pulse->time, before->time);
         h = before->height;
     }
-    if (count == 0)
-        return 0;
     qsort(gaps, count, sizeof *gaps, compare_gaps);
-    return gaps[count / 2] > 0 ? gaps[count / 2] : 0;
+    return count;
+}
+
+int64_t agent_block_ms(const struct agent *agent)
+{
+    /* The median is used so that an outage among the gaps changes nothing. */
+    int64_t gaps[VIEW_BLOCKS_KEPT];
+    size_t count = list_gaps(agent, gaps);
+    return count > 0 && gaps[count / 2] > 0 ? gaps[count / 2] : 0;
 }
 
 int64_t agent_pace_ms(const struct agent *agent)
@@ -195,28 +203,18 @@ int64_t agent_pace_ms(const struct agent *agent)
     return ms > 0 ? ms : settings_ms(agent->settings, SETTING_CHARTER_BLOCK_TIME);
 }
 
-int64_t agent_measure_longest_gap_ms(const struct agent *agent)
+int64_t agent_measure_usual_gap_ms(const struct agent *agent)
 {
-    const struct view *view = agent_view(agent);
-    int64_t longest_ms = 0;
-    if (!view)
-        return -1;
-    struct height at = view_head(view);
-    for (uint32_t i = 0; i + 2 < VIEW_BLOCKS_KEPT; i++, at.n--) {
-        const struct view_pulse *pulse = view_pulse(view, at),
-                                *before = view_pulse(view, height_before(at, 1));
-        if (!pulse || !before)
-            return -1;
-        int64_t gap_ms = instant_since(pulse->time, before->time);
-        longest_ms = gap_ms > longest_ms ? gap_ms : longest_ms;
-    }
-    return longest_ms;
+    int64_t gaps[VIEW_BLOCKS_KEPT];
+    size_t count = list_gaps(agent, gaps);
+    return count + 2 < VIEW_BLOCKS_KEPT ? -1 : gaps[count - 1 - count / SLOW_SHARE];
 }
 
 bool agent_has_regular_blocks(const struct agent *agent)
 {
-    int64_t gap_ms = agent_measure_longest_gap_ms(agent);
-    return gap_ms >= 0 && gap_ms <= STILL_BLOCKS * agent_block_ms(agent);
+    int64_t gap_ms = agent_measure_usual_gap_ms(agent);
+    return gap_ms >= 0 &&
+           (gap_ms <= STILL_BLOCKS * agent_block_ms(agent) || gap_ms <= SLOW_ROUND_MS);
 }
 
 bool agent_may_idle(const struct agent *agent)
@@ -265,4 +263,11 @@ int64_t agent_silent_ms(const struct agent *agent, int64_t least_ms)
     if (agent_may_idle(agent) && agent->follow.block_seen_ms == 0)
         usual_ms *= 2; /* an empty block's header has the time of the block before it */
     return silent_ms > usual_ms && silent_ms > least_ms ? silent_ms : 0;
+}
+
+int64_t agent_measure_trouble_ms(const struct agent *agent)
+{
+    const struct agent_log *log = &agent->log;
+    bool is_over = log->progresses && zclock_mono() - log->trouble_ms >= TROUBLE_GAP_MS;
+    return log->trouble_since_ms == 0 || is_over ? 0 : zclock_mono() - log->trouble_since_ms;
 }

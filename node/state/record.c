@@ -74,7 +74,7 @@ static uint32_t combine_flags(const struct agent *agent)
 {
     return (uint32_t)agent->owner.owes_start | (uint32_t)agent->owner.is_lent << 1 |
            (uint32_t)agent->turn.kept.is_in_maintenance << 2 |
-           (uint32_t)agent->turn.kept.is_held << 3;
+           (uint32_t)agent->turn.kept.is_held << 3 | agent->node.held_back_by << 4;
 }
 
 void agent_load_record(struct agent *agent)
@@ -86,6 +86,7 @@ void agent_load_record(struct agent *agent)
     agent->owner.owes_start = in_bool(file, "owes_start");
     agent->owner.is_lent = in_bool(file, "lent");
     agent->turn.kept.is_held = in_bool(file, "held");
+    node->held_back_by = (uint32_t)in_number(file, "held_back_by");
     agent->turn.kept.is_in_maintenance = json_is_object(maintenance);
     agent->turn.kept.expected_ms = in_number(maintenance, "expected_ms");
     text_fit(agent->turn.reason, sizeof agent->turn.reason, "%s", in_text(maintenance, "reason"));
@@ -130,11 +131,12 @@ static json_t *build_record_json(const struct agent *agent)
                               ? json_pack("{s:o, s:I}", "reason", json_text(agent->turn.reason),
                                           "expected_ms", (json_int_t)agent->turn.kept.expected_ms)
                               : NULL;
-    return json_pack("{s:o, s:o, s:b, s:b, s:b, s:o?, s:o}", "era",
+    return json_pack("{s:o, s:o, s:b, s:b, s:b, s:o?, s:i, s:o}", "era",
                      json_number(owner->requests.era), "versions",
                      build_versions_json(&owner->versions), "owes_start", owner->owes_start, "lent",
                      owner->is_lent, "held", agent->turn.kept.is_held, "maintenance", maintenance,
-                     "requests", build_requests_json(&owner->requests));
+                     "held_back_by", (int)agent->node.held_back_by, "requests",
+                     build_requests_json(&owner->requests));
 }
 
 void agent_save_record(struct agent *agent)

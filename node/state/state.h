@@ -195,9 +195,12 @@ struct agent_node {
     char missed[RUNTIME_TARGET_MAX];
     /* Since when this sentry lacks the link to its validator that it had before its turn; or 0. */
     int64_t unlinked_ms;
+    uint32_t
+        held_back_by; /* the group's member, from 1, that has given the requested version up; 0: none */
     int64_t gone_ms; /* since when it should answer and does not; 0: it answers */
     /* zclock_mono() of a successful STOP, while it is checked that the node is down; 0: none. */
     int64_t stopped_ms;
+    int64_t killed_ms; /* the same of its latest kill as a second signer, while it still runs */
     struct services *services; /* the other services that a plan lists: runtime/services.h */
     /* Set while a STOP waits for the next permit because its hook took too long; otherwise 0. */
     int64_t lapsed_ms;
@@ -229,14 +232,17 @@ struct agent_log_line {
 struct agent_log {
     struct agent_log_line lines[AGENT_LOG_LINES_MAX]; /* a ring */
     uint64_t line_count;
-    char waiting_for[FAULT_MAX];    /* a sentence with a remedy; "" when it runs and all is well */
-    bool progresses;                /* `waiting_for` reports normal progress, not a problem */
-    int64_t waits_ms;               /* zclock_mono() of its latest change */
-    char notify_trouble[FAULT_MAX]; /* which receiver accepts no messages, and why; "": none */
-    char host_trouble[FAULT_MAX];   /* why this host is not rebooted; "": no reason */
-    uint32_t urgent;                /* is incremented when something must be reported at once */
-    uint32_t urgent_seen;           /* `urgent` at the latest check for notifications */
-    int64_t notified_ms;            /* zclock_mono() of that check */
+    char waiting_for[FAULT_MAX]; /* a sentence with a remedy; "" when it runs and all is well */
+    bool progresses;             /* `waiting_for` reports normal progress, not a problem */
+    /* The latest problem in `waiting_for`, and since when one has kept returning; 0: none has. */
+    char trouble[FAULT_MAX];
+    int64_t trouble_ms, trouble_since_ms;
+    uint32_t kept_aside;               /* the records that could not be read (damage.h) */
+    char notify_trouble[FAULT_MAX];    /* which receiver accepts no messages, and why; "": none */
+    char host_trouble[FAULT_MAX];      /* why this host is not rebooted; "": no reason */
+    uint32_t urgent;                   /* is incremented when something must be reported at once */
+    uint32_t urgent_seen;              /* `urgent` at the latest check for notifications */
+    int64_t notified_ms;               /* zclock_mono() of that check */
     uint32_t warned[AGENT_WARNED_MAX]; /* text_gist() of the warnings in the log, a ring */
     uint32_t warned_count;
     int64_t warned_ms;     /* zclock_mono() of the latest check for warnings */
@@ -368,6 +374,9 @@ __attribute__((format(printf, 2, 3))) void agent_wait_for(struct agent *agent, c
 __attribute__((format(printf, 2, 3))) void agent_report_progress(struct agent *agent,
                                                                  const char *format, ...);
 
+/* Returns for how long a problem has kept the agent from working, even if it has made some progress between the tries; or 0. */
+int64_t agent_measure_trouble_ms(const struct agent *agent);
+
 /* Starts a child process on the agent's loop, with the agent's rights. Its output goes to the file
  * `output` in agent.dir. The file config.mark, which identifies the process after a crash, is kept
  * there too. */
@@ -451,10 +460,10 @@ int64_t agent_silent_ms(const struct agent *agent, int64_t least_ms);
 /* The chain counts as stopped after this long without a block. A validator that does not sign does
  * not propose either, so even a fast chain waits whenever that one should propose. */
 #define HALTED_MS 30000
-/* Returns the longest time between two of the view's blocks, or -1 if it has too few. */
-int64_t agent_measure_longest_gap_ms(const struct agent *agent);
-/* Returns whether the view's blocks have all come without a long gap. Most applications change
- * their state in every block, which forces the next one whatever config.toml says. */
+/* Returns the longest time between two of the view's blocks, apart from a few slow ones, or -1 if it has too few. */
+int64_t agent_measure_usual_gap_ms(const struct agent *agent);
+/* Returns whether that time is short. Most applications change their state in every block, which
+ * forces the next one whatever config.toml says. */
 bool agent_has_regular_blocks(const struct agent *agent);
 /* Returns whether the chain produces blocks only when there are transactions. */
 bool agent_may_idle(const struct agent *agent);

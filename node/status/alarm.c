@@ -178,7 +178,7 @@ static bool is_out_of_set(const struct agent *agent)
 static void measure_blocks(struct agent *agent)
 {
     struct agent_alarm *alarm = &agent->alarm;
-    int64_t pace_ms = agent_block_ms(agent), gap_ms = agent_measure_longest_gap_ms(agent);
+    int64_t pace_ms = agent_block_ms(agent), gap_ms = agent_measure_usual_gap_ms(agent);
     if (pace_ms > 0)
         alarm->pace_ms = pace_ms;
     if (gap_ms >= 0 && view_empty_blocks(agent_view(agent)))
@@ -242,6 +242,7 @@ static struct alarm_facts gather_facts(struct agent *agent)
         .is_sentry = alarm_watches_sentry(agent),
         .is_out_of_set = is_out_of_set(agent),
         .rose_ms = measure_age_ms(sight->rose_ms),
+        .alone_ms = witness_measure_alone_ms(agent),
         .state_sync_ms = track_state_sync_ms(agent)};
     add_turn_facts(agent, &facts);
     add_upgrade_facts(agent, &facts);

@@ -34,6 +34,7 @@ struct concerns *concerns_collect(const struct agent *agent)
     struct concerns *all = calloc(1, sizeof *all);
     assert(all);
     concerns_check_node(agent, all);
+    concerns_check_signing_file(agent, all);
     if (agent_is_follower(agent))
         concerns_check_follower(agent, all);
     concerns_check_validator(agent, all);

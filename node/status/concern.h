@@ -61,9 +61,16 @@ json_t *concerns_summarize_upgrade(const struct agent *agent);
 void concerns_check_node(const struct agent *agent, struct concerns *all);
 /* Adds to `all` that the node's key signs elsewhere. It needs guard_signs_elsewhere(). */
 void concerns_report_key_elsewhere(const struct agent *agent, struct concerns *all);
+/* Adds to `all` a signing state that stands still while the key signs, or that cannot be this chain's. */
+void concerns_check_signing_file(const struct agent *agent, struct concerns *all);
 /* Adds to `all` what is wrong with this validator: out of the set, missed blocks, a failed or
  * overdue turn, the risk of jail. */
 void concerns_check_validator(const struct agent *agent, struct concerns *all);
+struct advice;
+/* Returns whether the validator is out of the set and cannot pay the fee for its return. Only then is `advice` set, to how to fund it. */
+bool concerns_lack_funds_for_return(const struct agent *agent, struct advice *advice);
+/* Adds to `all` what is not urgent; concerns_check_validator() calls it. */
+void concerns_check_care(const struct agent *agent, struct concerns *all);
 /* Adds to `all` the concerns about the next upgrade: its vote, readiness, halt and outcome. */
 void concerns_check_upgrade(const struct agent *agent, struct concerns *all);
 /* Adds to `all` what stands against an upgrade at an agreed height: the node cannot be armed, no turn

@@ -1,10 +1,43 @@
 /* Reports that the node's key signs on a different host (coord/key.h), and what the operator can do. */
 #include <inttypes.h>
+#include <string.h>
 
 #include "node/guard/guard.h"
 #include "node/status/concern.h"
 #include "node/status/status.h"
 #include "proto/base/shown.h"
+
+/* Explains that the key signs while the node's signing state stands still. */
+static struct advice explain_unused_file(const struct agent *agent)
+{
+    const struct guard_key *key = &agent->guard.key;
+    struct advice advice = {.text = ""};
+    if (key->is_in_doubt)
+        advice.remedy = SHELL_LINE("stagger", "unpause");
+    text_fit(advice.text, sizeof advice.text,
+             "its key has signed while its signing state stood still: either the node does not use "
+             "%.200s, or a different host signs. %s",
+             key->state_path ? key->state_path : "that file",
+             key->is_in_doubt
+                 ? "Its next start waits until you have found out which, and run `stagger unpause`"
+                 : "Correct process.home, or set runtime.signs_on if the node has a remote signer");
+    return advice;
+}
+
+/* Adds what the operator has to do because the agent cannot end the node, or cannot see how it signs. */
+static void add_limits(const struct agent *agent, struct advice *advice)
+{
+    const struct key_reading *latest = &agent->guard.key.history.latest;
+    size_t used = strlen(advice->text);
+    const char *more = "";
+    if (guard_does_second_signer_run(agent) &&
+        (!runtime_driver(agent->settings)->starts || *agent->node.restart.failure))
+        more = ". The agent cannot stop this node: kill it now";
+    else if (!latest->has_file || agent->guard.key.history.is_file_unused)
+        more =
+            ". If the nodes share a remote signer, set runtime.signs_on = yes instead, and restart the agent";
+    text_fit(advice->text + used, sizeof advice->text - used, "%s", more);
+}
 
 struct advice status_explain_key(const struct agent *agent, enum key_release release)
 {
@@ -45,12 +78,15 @@ struct advice status_explain_key(const struct agent *agent, enum key_release rel
                  where);
         break;
     }
+    add_limits(agent, &advice);
     return advice;
 }
 
 struct advice status_advise_on_key(const struct agent *agent)
 {
     const struct key_sight sight = guard_get_key_sight(agent);
+    if (!guard_signs_elsewhere(agent))
+        return explain_unused_file(agent);
     return status_explain_key(agent, key_judge_release(&sight, false));
 }
 
@@ -62,6 +98,27 @@ void concerns_report_key_elsewhere(const struct agent *agent, struct concerns *a
     const struct advice advice = status_advise_on_key(agent);
     concern_set_remedy(agent,
                        concern_add(all, MESSAGE_NODE, is_planned ? MESSAGE_INFO : MESSAGE_CRITICAL,
+                                   CONCERN_ELSEWHERE, 0, "%s", advice.text),
+                       advice.remedy);
+}
+
+void concerns_check_signing_file(const struct agent *agent, struct concerns *all)
+{
+    const struct guard_key *key = &agent->guard.key;
+    uint64_t made_up = agent->guard.signing.made_up_height;
+    if (made_up != 0 && guard_chain_height(agent) > 0)
+        concern_add(
+            all, MESSAGE_CARE, MESSAGE_ERROR, "key", 0,
+            "its signing state has height %" PRIu64 ", far beyond this chain's: the node signs "
+            "nothing with it. Stop the node, and put its own priv_validator_state.json back",
+            made_up);
+    if (!key->is_local || guard_signs_elsewhere(agent) ||
+        !(key->is_in_doubt || key->history.is_file_unused))
+        return;
+    const struct advice advice = explain_unused_file(agent);
+    concern_set_remedy(agent,
+                       concern_add(all, key->is_in_doubt ? MESSAGE_NODE : MESSAGE_CARE,
+                                   key->is_in_doubt ? MESSAGE_CRITICAL : MESSAGE_WARNING,
                                    CONCERN_ELSEWHERE, 0, "%s", advice.text),
                        advice.remedy);
 }

@@ -283,7 +283,9 @@ static const char *describe_concern_end(const struct known_concern *past,
     char took[INPUT_DURATION_MAX];
     snprintf(text, MESSAGE_TEXT_MAX, "%safter %s of \"%s\"",
              past->cancelled ? "the upgrade was cancelled, " : "",
-             concern_format_duration(past->ended_ms - past->since_ms, took), past->gist);
+             concern_format_duration(past->ended_ms - past->since_ms, took),
+             strncmp(past->gist, "its last turn", strlen("its last turn")) == 0 ? "a turn failed"
+                                                                                : past->gist);
     return text;
 }
 

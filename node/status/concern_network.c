@@ -31,7 +31,7 @@ static bool can_hear_others(const struct agent *agent)
 {
     const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
     for (uint32_t i = 1; all && i < all->count; i++)
-        if (all->witnesses[i].answered)
+        if (witness_is_other_current(agent, i))
             return true;
     return guard_is_halt_proven(agent) ||
            (agent->core.peers.known && agent->gossip && gossip_stats(agent->gossip).bound > 0);
@@ -85,6 +85,20 @@ static void report_stopped_chain(const struct agent *agent, int64_t since_ms, st
                 sums);
 }
 
+/* Reports a node that seems to work on one block, as all nodes can at the end of an epoch. */
+static void report_busy_node(const struct agent *agent, int64_t since_ms, struct concerns *all)
+{
+    const struct advice log = remedy_advise_log(agent->settings);
+    concern_set_remedy(
+        agent,
+        concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
+                    "no new blocks after block %" PRIu64
+                    ", and its node seems to be executing one: "
+                    "wait, since a restart would begin that block again. No one is seen ahead; %s",
+                    view_head(agent_view(agent)).n, log.text),
+        log.remedy);
+}
+
 /* Reports that no blocks come, and whether this node or the whole chain has stopped, if that can
  * be told. */
 static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct concerns *all)
@@ -95,8 +109,7 @@ static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct
                         mend = advise_undo_or_restart(agent), restart = advise_restart(agent);
     char peers[STATUS_PEERS_MAX], sums[ROLLCALL_SUMMARY_MAX] = "";
     status_describe_peers(agent, peers);
-    if (witness_count_peers(agent) != 0) /* a node without peers misses all votes */
-        rollcall_summarize(rollcall_get(agent->rollcall), sums);
+    rollcall_summarize(rollcall_get(agent->rollcall), sums);
     if (theirs > 0)
         concern_set_remedy(agent,
                            concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
@@ -106,6 +119,8 @@ static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct
                                        "not help, check its peers and its disk; %s",
                                        head, theirs, peers, mend.text, log.text),
                            shell_has_command(&mend.remedy) ? mend.remedy : log.remedy);
+    else if (guard_is_node_executing(agent))
+        report_busy_node(agent, since_ms, all);
     else if (guard_is_halt_proven(agent))
         report_stopped_chain(agent, since_ms, all);
     else
@@ -115,7 +130,7 @@ static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct
                 all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
                 "no new blocks after block %" PRIu64
                 "%s: the agent cannot tell whether this node is stuck or the chain has halted%s; check this "
-                "host's network, and its node: %s, which costs nothing now; if that does not "
+                "host's network, and its node: %s; if that does not "
                 "help, the chain has stopped: keep this node running, and "
                 "contact the other operators. Other people's nodes in chain.others would show which it is%s%s",
                 head, has_witnesses(agent) ? "" : ", and no other node answers", peers,

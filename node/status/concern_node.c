@@ -13,6 +13,7 @@
 #include "node/status/status.h"
 #include "proto/base/encoding.h"
 #include "proto/base/input.h"
+#include "node/upgrade/missed_fork.h"
 #include "node/upgrade/upgrade.h"
 
 #define GONE_MS 30000 /* a restart is not worth reporting */
@@ -83,6 +84,14 @@ static void report_missed_upgrade(const struct agent *agent, const char *name, b
             install.remedy);
 }
 
+static void report_missed_fork(struct concerns *all)
+{
+    concern_add(
+        all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", 0,
+        "the network has forked without this node: stop the agent and the node, and set up "
+        "a new node with the others' binary and genesis, their chain.id, and a new agent.dir");
+}
+
 /* Reports that the node is at block `own` and does not catch up with `head`. It is critical if
  * it also signs nothing (`silent`), or if a follower takes no blocks at all. */
 static void report_node_lag(const struct agent *agent, uint64_t own, uint64_t head, bool silent,
@@ -111,15 +120,15 @@ static void check_node_lag(const struct agent *agent, const struct feed_own *own
                            struct concerns *all)
 {
     uint64_t head = guard_chain_height(agent);
-    int64_t rose_ms = agent->guard.progress.rose_ms;
     bool is_unseen = head > feed_head(agent->feed).n; /* only its peers know these blocks */
     bool silent = agent_is_ready(agent) && agent_in_set(agent) &&
                   (is_unseen || !view_live(agent_view(agent), agent->core.self));
     uint64_t most = silent ? HANGS_BLOCKS : CONCERN_BEHIND_BLOCKS;
     bool fresh = zclock_mono() - own->seen_ms < HALTED_MS; /* what it told before is outdated */
-    /* A node that gains on the chain takes its blocks in bursts. */
-    bool has_risen =
-        guard_is_node_rising(agent) || (rose_ms != 0 && zclock_mono() - rose_ms < BURST_GAP_MS);
+    /* A node that gains on the chain takes its blocks in bursts, and one that has just gone back has had no time to. */
+    int64_t moved_ms = agent->guard.progress.height_ms;
+    bool has_risen = guard_is_node_rising(agent) || own->latest.n != agent->guard.progress.height ||
+                     (moved_ms != 0 && zclock_mono() - moved_ms < BURST_GAP_MS);
     bool rests = is_unseen ? guard_is_node_stalled(agent) : !has_risen;
     bool lags = fresh && !own->catching_up && rests && own->latest.n + most < head;
     const char *missed = agent->node.missed;
@@ -312,13 +321,14 @@ static bool has_logged_failure(const struct agent *agent)
             ((kind == FAILURE_CONSENSUS || status_is_hash_disputed(agent)) && !is_planned));
 }
 
-/* Returns whether what the agent waits for (log.waiting_for) is a problem, not normal progress.
- * While it reads blocks, that counts only after GONE_MS without a change, because more might
- * follow. */
-static bool is_agent_blocked(const struct agent *agent)
+/* Returns the problem that keeps the agent from working, or "". While it reads blocks, one counts
+ * only after it has lasted or kept returning for GONE_MS, because more blocks might follow. */
+static const char *find_agent_trouble(const struct agent *agent)
 {
-    return !agent->log.progresses &&
-           (agent->follow.stage != AGENT_READING || zclock_mono() - agent->log.waits_ms > GONE_MS);
+    const struct agent_log *log = &agent->log;
+    if (agent->follow.stage != AGENT_READING)
+        return log->progresses ? "" : log->waiting_for;
+    return agent_measure_trouble_ms(agent) > GONE_MS ? log->trouble : "";
 }
 
 /* Reports a journal that cannot be written, or a full disk below agent.dir. */
@@ -354,13 +364,15 @@ void concerns_check_node(const struct agent *agent, struct concerns *all)
 {
     bool ours = !agent->life.suspended && !agent->follow.halted;
     bool is_away = agent->turn.started && !coord_between_turns(agent->core.memory.state);
-    const char *waits = agent->log.waiting_for;
+    const char *waits = find_agent_trouble(agent);
     struct advice advice;
     concern_mark_known(all, MESSAGE_NODE, is_node_known_healthy(agent));
     check_agent_disk(agent, all);
     bool down = ours && status_explain_node_down(agent, false, &advice);
     if (guard_signs_elsewhere(agent))
         concerns_report_key_elsewhere(agent, all);
+    else if (halt_has_network_left(agent))
+        report_missed_fork(all);
     else if (guard_awaits_signing_choice(agent))
         report_lowered_signing_state(agent, all);
     else if (has_logged_failure(agent))
@@ -377,7 +389,7 @@ void concerns_check_node(const struct agent *agent, struct concerns *all)
                     "its node signs, but does not answer the agent, which starts no turns until it "
                     "does: check chain.node, and the node's RPC: %.250s",
                     feed_own(agent->feed)->why);
-    else if (ours && *waits && is_agent_blocked(agent) && !status_is_outside_at_start(agent))
+    else if (ours && *waits && !status_is_outside_at_start(agent))
         concern_set_remedy(agent,
                            concern_add(all, MESSAGE_NODE,
                                        is_away ? MESSAGE_CRITICAL : MESSAGE_ERROR, "agent", 0, "%s",

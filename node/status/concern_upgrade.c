@@ -6,11 +6,13 @@
 
 #include "node/base/json_value.h"
 #include "node/driver/remedy.h"
+#include "node/guard/witness.h"
 #include "node/rollcall/rollcall.h"
 #include "node/runtime/services.h"
 #include "node/status/concern.h"
 #include "node/status/status.h"
 #include "node/upgrade/halt.h"
+#include "node/upgrade/missed_fork.h"
 #include "node/upgrade/upgrade.h"
 #include "node/upgrade/versions.h"
 #include "proto/base/encoding.h"
@@ -423,6 +425,8 @@ static void check_upgrade_plan(const struct agent *agent, const struct halt_summ
     bool stands = agent->follow.halted;
     bool there = summary->ladder && strcmp(in_text(plan, "program"), "ready") == 0;
     concern_mark_known(all, MESSAGE_UNREADY, stands && there);
+    if (halt_has_network_left(agent))
+        return; /* that is the node's concern */
     if (stands && (agent->node.fails || is_node_unready(plan) || in_bool(plan, "risks_jail"))) {
         report_node_stuck_in_upgrade(agent, plan, all);
     } else if (stands) {
@@ -557,7 +561,8 @@ static uint64_t find_ladder_height(const struct agent *agent, const struct halt_
             best = record->seen.n;
     }
     for (uint32_t i = 1; i < all->count; i++)
-        if (all->witnesses[i].answered && (uint64_t)all->witnesses[i].status.latest_height > best)
+        if (witness_is_other_current(agent, i) &&
+            (uint64_t)all->witnesses[i].status.latest_height > best)
             best = (uint64_t)all->witnesses[i].status.latest_height;
     return best;
 }

@@ -1,5 +1,4 @@
-/* Finds the concerns about this validator: its membership in the set, its signatures, its turn,
- * and what it needs before the next one. */
+/* Finds the concerns about this validator: its membership in the set, its signatures, and its turn. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -8,7 +7,6 @@
 #include "node/runtime/services.h"
 #include "node/status/concern.h"
 #include "node/status/status.h"
-#include "node/web/web.h"
 #include "node/upgrade/upgrade.h"
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
@@ -100,12 +98,13 @@ static void report_not_signing(const struct agent *agent, enum message_kind kind
              format_clock_time(concern->since_ms, time), why.text);
 }
 
-/* Returns whether the validator has paused itself for a turn that is not over yet. */
+/* Returns whether the validator has paused itself for a turn that is not over yet. A maintenance that
+ * has outlasted its chain has no pause on this one. */
 static bool is_paused_for_turn(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
-    return agent->turn.started && m->pause.n > 0 && m->state >= COORD_PAUSED &&
-           m->state <= COORD_SETTLING;
+    return agent->turn.started && (m->pause.n > 0 || status_is_maintenance_inherited(agent)) &&
+           m->state >= COORD_PAUSED && m->state <= COORD_SETTLING;
 }
 
 /* Returns since when the validator has been out of the set, by the chain, or 0 if that is not
@@ -115,6 +114,8 @@ static int64_t get_out_since_ms(const struct agent *agent)
     if (!agent_is_ready(agent))
         return 0;
     const struct feed_validator seen = status_get_validator(agent, agent->core.self);
+    if (status_is_maintenance_inherited(agent))
+        return status_get_turn_start(agent).ms;
     return is_paused_for_turn(agent) ? seen.pause_ms.ms : seen.since_ms.ms;
 }
 
@@ -259,9 +260,7 @@ static void check_turn_downtime(const struct agent *agent, struct concerns *all)
         report_overdue_turn(agent, all, away_ms);
 }
 
-/* Returns whether the validator is out of the set and cannot pay the fee for its return. Only then
- * is `advice` set, to how to fund it. */
-static bool lacks_funds_for_return(const struct agent *agent, struct advice *advice)
+bool concerns_lack_funds_for_return(const struct agent *agent, struct advice *advice)
 {
     bool out = agent_is_ready(agent) ? !agent_in_set(agent) : is_paused_for_turn(agent);
     return agent->turn.started && out && advise_funds_for_return(agent, advice);
@@ -345,6 +344,15 @@ static struct advice explain_out_of_set(const struct agent *agent)
     return why;
 }
 
+/* Returns whether the chain's word on jail is from before the validator left the set. */
+static bool is_reason_outdated(const struct agent *agent)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    struct height left = status_get_validator(agent, agent->core.self).since;
+    return settings_watches_only(agent->settings) && facts->self_at.known &&
+           facts->self_at.height > 0 && (uint64_t)facts->self_at.height + 2 < left.n;
+}
+
 /* Returns whether the validator is proven to sign. Only a block that this agent has seen arrive
  * shows that. An idle chain might make none for long, so there an answer of the node is enough. */
 static bool is_known_to_sign(const struct agent *agent)
@@ -375,7 +383,7 @@ static void check_set_membership(const struct agent *agent, struct concerns *all
     bool outside = status_is_outside_at_start(agent) && *agent->log.waiting_for;
     struct advice why;
     concern_mark_known(all, MESSAGE_AWAY, is_known_to_sign(agent));
-    if (lacks_funds_for_return(agent, &why)) {
+    if (concerns_lack_funds_for_return(agent, &why)) {
         concern_set_remedy(
             agent,
             concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", get_out_since_ms(agent),
@@ -400,6 +408,14 @@ static void check_set_membership(const struct agent *agent, struct concerns *all
     if (!is_excluded &&
         (turn || !ready || agent_in_set(agent) || agent->core.memory.state == COORD_SETTLING))
         return;
+    if (is_reason_outdated(agent)) {
+        struct concern *concern =
+            concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", get_out_since_ms(agent),
+                        "it has left the set: the agent is asking the chain why");
+        if (concern)
+            concern->settle_ms = SILENT_MS;
+        return;
+    }
     why = explain_out_of_set(agent);
     concern_set_remedy(agent,
                        concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", get_out_since_ms(agent),
@@ -572,7 +588,7 @@ static const char *describe_return(const struct agent *agent)
                                  : "the node is back in its previous state";
 }
 
-/* Reports that the last turn failed, until another is requested. It does not advise a version
+/* Reports that the last turn failed, until the operator moves on. It does not advise a version
  * that has failed its trial. */
 static void report_failed_turn(const struct agent *agent, struct concerns *all)
 {
@@ -583,6 +599,7 @@ static void report_failed_turn(const struct agent *agent, struct concerns *all)
     bool rolled = !*target && agent->runtime && *runtime_previous(agent->runtime);
     const struct shell_line again =
         *target ? SHELL_LINE("stagger", "reboot", "--to", target) : SHELL_LINE("stagger", "reboot");
+    bool is_over = agent->core.memory.step == STEP_NONE && !guard_has_previous_version(agent);
     char line[SHELL_TEXT_MAX], retry[SHELL_TEXT_MAX + 50] = "";
     if (!rolled && !agent->guard.trial.record.is_unrestored && advice_is_safe(agent, &again))
         snprintf(retry, sizeof retry, "; fix the cause, then run `%s` again",
@@ -590,8 +607,9 @@ static void report_failed_turn(const struct agent *agent, struct concerns *all)
     concern_set_remedy(
         agent,
         concern_add(all, MESSAGE_FAILED, MESSAGE_ERROR, "!!", 0,
-                    "its last turn failed, and %s%s%s; `stagger explain` shows what was tried%s",
-                    describe_return(agent), *why ? ": " : "", why, retry),
+                    "its last turn failed, and %s%s%s; `stagger explain` shows what was tried%s%s",
+                    describe_return(agent), *why ? ": " : "", why, retry,
+                    is_over ? "; `stagger cancel` ends this alert" : ""),
         SHELL_LINE("stagger", "explain"));
 }
 
@@ -599,88 +617,11 @@ static void report_failed_turn(const struct agent *agent, struct concerns *all)
 static void check_turn_failure(const struct agent *agent, struct concerns *all)
 {
     const struct coord_memory *m = &agent->core.memory;
-    bool has_failed = m->failed || agent->guard.trial.record.is_unrestored;
     concern_mark_known(all, MESSAGE_FAILED, agent->turn.started);
     if (agent->turn.started && is_step_being_retried(agent))
         report_retried_step(agent, all);
-    else if (agent->turn.started && has_failed && m->errand == ERRAND_NONE)
+    else if (agent->turn.started && guard_has_open_failure(agent) && m->errand == ERRAND_NONE)
         report_failed_turn(agent, all);
-}
-
-/* --- concerns that are not urgent --- */
-
-/* Adds a warning that is not urgent, and returns it. */
-static struct concern *add_minor_concern(struct concerns *all, const char *about, const char *text)
-{
-    return concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, about, 0, "%s", text);
-}
-
-/* Reports the warnings from the periodic comparison of endpoints. Whether the own node answers
- * and is in sync is left to the feed, which knows better. */
-static void check_endpoints(const struct agent *agent, struct concerns *all)
-{
-    const char *line;
-    enum chain_verdict verdict = chain_comparison(agent->chain)->witnesses[0].verdict;
-    bool outdated = (agent->feed || concern_has_error(all, MESSAGE_NODE)) &&
-                    (verdict == CHAIN_SILENT || verdict == CHAIN_LAGS);
-    uint32_t endpoint;
-    for (uint32_t i = 0; (line = chain_warning(agent->chain, i, &endpoint)); i++) {
-        const char *url = rpc_endpoint_url(agent->rpc, endpoint);
-        size_t length = strlen(url);
-        bool named = strncmp(line, url, length) == 0 && strncmp(line + length, ": ", 2) == 0;
-        if (agent->follow.halted &&
-            chain_comparison(agent->chain)->witnesses[endpoint].verdict == CHAIN_FOREIGN)
-            continue; /* it may be of the chain that the upgrade begins */
-        if (endpoint > 0 || !outdated)
-            concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, url, 0, "%s, %s, has a problem: %s",
-                        url, endpoint > 0 ? "a node of chain.others" : "this validator's own node",
-                        line + (named ? length + 2 : 0));
-    }
-}
-
-/* Warns if this host's clock differs from the chain's. */
-static void check_host_clock(const struct agent *agent, struct concerns *all)
-{
-    int64_t off_ms = agent->follow.clock_off_ms;
-    char by[INPUT_DURATION_MAX];
-    if (off_ms != 0)
-        concern_set_remedy(
-            agent,
-            concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "clock", 0,
-                        "this host's clock is %s %s the chain's: `timedatectl set-ntp "
-                        "true` or chrony corrects it; until then this node's votes and the agent's "
-                        "timeouts are off",
-                        concern_format_duration(off_ms < 0 ? -off_ms : off_ms, by),
-                        off_ms < 0 ? "behind" : "ahead of"),
-            SHELL_LINE("timedatectl", "set-ntp", "true"));
-}
-
-/* Reports what is not urgent: endpoints, the web page, notifications, the host, its clock, and
- * funds. */
-static void check_minor_concerns(const struct agent *agent, struct concerns *all)
-{
-    const char *unseen = agent->web ? web_get_listen_error(agent->web) : "";
-    struct advice funds;
-    concern_mark_known(all, MESSAGE_CARE, agent->turn.started && status_node_answers(agent));
-    if (agent->chain && !agent->life.suspended) /* it is asked for nothing then */
-        check_endpoints(agent, all);
-    if (*unseen)
-        concern_add(
-            all, MESSAGE_CARE, MESSAGE_WARNING, "web", 0,
-            "web.listen: the page cannot be served at %.80s: %s; trying again every few seconds",
-            settings_text(agent->settings, SETTING_WEB_LISTEN), unseen);
-    if (*agent->log.notify_trouble)
-        concern_set_remedy(agent, add_minor_concern(all, "notify", agent->log.notify_trouble),
-                           SHELL_LINE("stagger", "notify", "--test"));
-    if (*agent->log.host_trouble)
-        concern_set_remedy(agent, add_minor_concern(all, "host", agent->log.host_trouble),
-                           remedy_make_reboot_command(agent->settings));
-    if (!agent->turn.started)
-        return;
-    check_host_clock(agent, all);
-    if (agent->core.own.known && !agent->core.own.funded &&
-        !lacks_funds_for_return(agent, &funds) && advise_funds_for_turn(agent, &funds))
-        concern_set_remedy(agent, add_minor_concern(all, "funds", funds.text), funds.remedy);
 }
 
 void concerns_check_validator(const struct agent *agent, struct concerns *all)
@@ -690,5 +631,5 @@ void concerns_check_validator(const struct agent *agent, struct concerns *all)
     check_signatures(agent, all);
     check_turn_failure(agent, all);
     check_jail_distance(agent, all);
-    check_minor_concerns(agent, all);
+    concerns_check_care(agent, all);
 }

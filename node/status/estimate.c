@@ -180,12 +180,28 @@ struct feed_validator status_get_validator(const struct agent *agent, uint32_t v
     };
 }
 
+bool status_is_maintenance_inherited(const struct agent *agent)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    return agent_is_ready(agent) && coord_in_maintenance(m) && m->pause.n == 0 &&
+           !agent_in_set(agent) && !settings_watches_only(agent->settings) &&
+           agent->core.own.status != COORD_INACTIVE && agent->core.own.status != COORD_JAILED;
+}
+
+struct instant status_get_turn_start(const struct agent *agent)
+{
+    int64_t since_ms = agent->alarm.turn.since_ms;
+    return (struct instant){agent_now().ms - (since_ms != 0 ? zclock_mono() - since_ms : 0)};
+}
+
 /* Returns when this validator paused, or INSTANT_NEVER if neither view nor feed remembers. */
 static struct instant find_pause_time(const struct agent *agent)
 {
     const struct height pause = agent->core.memory.pause;
     const struct view_pulse *pulse = view_pulse(agent_view(agent), pause);
     const struct feed_validator seen = status_get_validator(agent, agent->core.self);
+    if (status_is_maintenance_inherited(agent))
+        return status_get_turn_start(agent);
     if (pulse)
         return pulse->time;
     return seen.pause.n == pause.n && seen.pause_ms.ms > 0 ? seen.pause_ms : INSTANT_NEVER;

@@ -82,7 +82,9 @@ static const char *describe_state(const struct agent *agent, const struct valida
     enum coord_state state = agent->core.memory.state;
     bool out = status->set == SET_OUT;
     if (guard_signs_elsewhere(agent))
-        return "its node is not started, since its key has signed elsewhere";
+        return guard_does_second_signer_run(agent)
+                   ? "its node still runs, although its key has signed elsewhere"
+                   : "its node is not started, since its key has signed elsewhere";
     if (owner_is_restarting(&agent->owner))
         return "its node is being restarted, without a turn";
     if (agent->life.suspended)

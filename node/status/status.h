@@ -183,7 +183,12 @@ struct advice advise_outside_set(const struct agent *agent);
  * for any reason that can be jail or absence from the set, for which the core has only KIRA's words. */
 struct advice advise_on_core_reason(const struct agent *agent, enum coord_reason reason);
 
-/* --- concern_key.c: both need guard_signs_elsewhere() --- */
+/* Returns whether the validator is out of the set for a maintenance whose pause is not on this chain, as after a fork. */
+bool status_is_maintenance_inherited(const struct agent *agent);
+/* Returns when the turn or maintenance in progress began, by this host's clock. */
+struct instant status_get_turn_start(const struct agent *agent);
+
+/* --- concern_key.c: both need guard_awaits_key_release() --- */
 
 /* Explains that the node's key signs elsewhere, and what the operator can do after this answer of
  * key_judge_release(). */

@@ -8,10 +8,13 @@
 #include "node/genesis/rollback.h"
 #include "node/upgrade/binary_groups.h"
 #include "node/upgrade/internal.h"
+#include "node/upgrade/missed_fork.h"
+#include "node/upgrade/readiness.h"
 #include "coord/upgrade_say.h"
 #include "node/upgrade/versions.h"
 
 #define LISTED_MAX 100
+#define LATE_MS 60000 /* after its time, a plan no longer "comes" */
 
 /* Returns what this agent tells the others. It is ready only for as long as its home and the new binary are. */
 static struct roll_record get_own_record(const struct halt *halt)
@@ -24,23 +27,25 @@ static struct roll_record get_own_record(const struct halt *halt)
     return record;
 }
 
-/* Returns what the voter has reported about the upgrade. This validator's own record comes from the
- * state machine, because gossip might be off. */
-static struct roll_record get_voter_record(const struct halt *halt, uint32_t who)
-{
-    return who == halt->voters.self ? get_own_record(halt) : halt->voters.voices[who].record;
-}
-
-/* Reads what another voter says about this plan in gossip. Returns false if it says nothing. */
+/* Reads what another voter's agent says about this plan now. Returns false if it says nothing, or is silent. */
 static bool read_voter_statement(const struct halt *halt, uint32_t who, struct statement *statement)
 {
-    struct record record;
-    uint32_t member = halt->agent->gossip
-                          ? gossip_find(halt->agent->gossip, halt->voters.voters[who].validator)
-                          : VALIDATOR_NONE;
-    return member != VALIDATOR_NONE && gossip_record(halt->agent->gossip, member, &record) &&
-           statement_read(&record, statement) &&
-           memcmp(statement->plan, halt->core.memory.plan.id, sizeof statement->plan) == 0;
+    return readiness_read_statement(halt->agent, halt->voters.voters[who].validator,
+                                    halt->core.memory.plan.id, statement);
+}
+
+/* Returns what the voter has reported about the upgrade. This validator's own record comes from the
+ * state machine, because gossip might be off. What an agent has said before the halt is shown only
+ * while it still says it. The roll, by which the ladder decides, keeps every word. */
+static struct roll_record get_voter_record(const struct halt *halt, uint32_t who)
+{
+    struct roll_record record = halt->voters.voices[who].record;
+    struct statement statement;
+    if (who == halt->voters.self)
+        return get_own_record(halt);
+    if (record.word <= ROLL_READY && !read_voter_statement(halt, who, &statement))
+        record.word = ROLL_SILENT;
+    return record;
 }
 
 /* --- sums of voting power --- */
@@ -348,6 +353,12 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
                                                     : ready_get_text(halt->program->ready);
     bool is_ready = get_own_record(halt).word == ROLL_READY;
     const char *fell = m->ends > 0 ? halt->agent->node.failure : "";
+    if (halt_has_network_left(halt->agent)) {
+        snprintf(text, size,
+                 "upgrade %.60s was due at %s: the network has forked without this node",
+                 halt->kept.name, turns_time(m->plan.time, when));
+        return;
+    }
     if (find_wait(halt, &wait))
         ladder_sentence(&wait.say, waiting, sizeof waiting);
     else if (halt_is_planned(halt))
@@ -361,7 +372,8 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
                  ", and nothing is final before block %" PRIu64 ": a rollback loses it",
                  halt_get_attempt(halt).first.n + halt->policy.trial);
     if (halt_is_planned(halt))
-        snprintf(text, size, "upgrade %.60s comes at %s: %s%s%s%s%s%s%s", halt->kept.name,
+        snprintf(text, size, "upgrade %.60s %s at %s: %s%s%s%s%s%s%s", halt->kept.name,
+                 m->plan.time.ms + LATE_MS < agent_now().ms ? "was due" : "comes",
                  turns_time(m->plan.time, when),
                  describe_ladder_state(is_ready ? LADDER_READY : LADDER_PREPARING),
                  *why ? ": " : "", why, network,

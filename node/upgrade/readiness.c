@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "coord/digest.h"
+#include "coord/source.h"
 #include "node/base/json_value.h"
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/binary_groups.h"
@@ -75,18 +76,30 @@ struct voice {
     struct statement statement;
 };
 
-/* Returns what the validator's agent has recently said about the plan with this id, or zeros. */
-static struct statement read_statement(const struct gossip *gossip, const uint8_t *address,
-                                       const uint8_t plan[STATEMENT_PLAN_SIZE])
+/* Returns how old the record is. One that a third agent has passed on can be much older than its arrival, and then its head shows that. */
+static int64_t measure_record_age_ms(const struct agent *agent, uint32_t member,
+                                     const struct record *record)
 {
-    uint32_t member = gossip_find(gossip, address);
+    int64_t heard_ms = gossip_entry(agent->gossip, member).heard_ms;
+    if (record->head.n == 0 || !agent_is_ready(agent) || agent_may_idle(agent))
+        return heard_ms;
+    uint64_t blocks = height_before(view_head(agent_view(agent)), record->head.n).n;
+    int64_t made_ms = (int64_t)(blocks < INT32_MAX ? blocks : INT32_MAX) * agent_block_ms(agent);
+    return made_ms > heard_ms ? made_ms : heard_ms;
+}
+
+bool readiness_read_statement(const struct agent *agent, const uint8_t address[ADDRESS_SIZE],
+                              const uint8_t plan[STATEMENT_PLAN_SIZE], struct statement *statement)
+{
+    uint32_t member = agent->gossip ? gossip_find(agent->gossip, address) : VALIDATOR_NONE;
     struct record record;
-    struct statement statement;
-    bool is_heard = member != VALIDATOR_NONE &&
-                    gossip_entry(gossip, member).heard_ms <= GOSSIP_FRESH_MS &&
-                    gossip_record(gossip, member, &record) && statement_read(&record, &statement) &&
-                    memcmp(statement.plan, plan, STATEMENT_PLAN_SIZE) == 0;
-    return is_heard ? statement : (struct statement){.words.word = ROLL_SILENT};
+    if (member != VALIDATOR_NONE && gossip_record(agent->gossip, member, &record) &&
+        !source_is_silent(measure_record_age_ms(agent, member, &record)) &&
+        statement_read(&record, statement) &&
+        memcmp(statement->plan, plan, STATEMENT_PLAN_SIZE) == 0)
+        return true;
+    *statement = (struct statement){.words.word = ROLL_SILENT};
+    return false;
 }
 
 static int compare_heaviest_first(const void *one, const void *other)
@@ -110,10 +123,10 @@ static struct voice *list_voices(const struct agent *agent, const json_t *upgrad
         const struct view_validator *validator = view_validator(view, i);
         if (!view_in_set(view, i, height_after(view_head(view), 1)))
             continue;
-        voices[(*count)++] = (struct voice){
-            validator, i == agent->core.self
-                           ? own
-                           : read_statement(agent->gossip, validator->address, own.plan)};
+        struct voice *voice = &voices[(*count)++];
+        *voice = (struct voice){validator, own};
+        if (i != agent->core.self)
+            (void)readiness_read_statement(agent, validator->address, own.plan, &voice->statement);
     }
     qsort(voices, *count, sizeof *voices, compare_heaviest_first);
     return voices;

@@ -16,6 +16,7 @@
 #include <jansson.h>
 
 #include "node/state/state.h"
+#include "proto/gossip/statement.h"
 
 /* Writes whether this node is ready into its gossip record. */
 void readiness_write_record(const struct agent *agent, const json_t *upgrade,
@@ -23,5 +24,10 @@ void readiness_write_record(const struct agent *agent, const json_t *upgrade,
 
 /* Adds the keys readiness and programs to `upgrade`, unless the chain has halted for it. */
 void readiness_add_sums(const struct agent *agent, json_t *upgrade);
+
+/* Reads what a validator's agent says now about the plan with this id, of any kind of upgrade. Returns false, with the word ROLL_SILENT, if
+ * it says nothing about it, or has been silent for long (coord/source.h). */
+bool readiness_read_statement(const struct agent *agent, const uint8_t address[ADDRESS_SIZE],
+                              const uint8_t plan[STATEMENT_PLAN_SIZE], struct statement *statement);
 
 #endif

@@ -148,6 +148,34 @@ class Boot(Case):
         self.assert_stays_down(1)
         self.release()
 
+    def test_only_unpause_releases_the_key(self):
+        self.boot_next_to_spare()
+        self.spare.stop()
+        self.await_alarm("is silent now")
+        for words in (("reboot",), ("reboot", "--now"), ("reboot", "--to", "typo"), ("reboot", "--force"), ("host", "unpause")):
+            self.assertEqual(self.agent.command(*words)[0], REFUSED, words)
+        self.assert_stays_down(1)
+        self.release()
+
+    def test_unpause_waits_the_quiet_blocks_out(self):
+        self.boot_next_to_spare()
+        self.assertEqual(self.agent.command("unpause", "--wait")[0], REFUSED)
+        self.spare.stop()
+        status, said = self.agent.command("unpause", "--wait")
+        self.assertEqual(status, 0, said)
+        self.await_signing()
+
+    def test_removing_the_mark_counts_as_a_forced_unpause(self):
+        self.boot_next_to_spare()
+        mark = self.agent.dir / "signs-elsewhere"
+        mark.unlink()
+        self.agent.says("is written again")
+        self.assert_stays_down(1)
+        self.spare.stop()
+        self.await_alarm("is silent now")
+        mark.unlink()
+        self.await_signing()
+
     def test_a_halt_needs_force(self):
         self.boot_next_to_spare()
         self.net.node("stop", 3)
@@ -179,6 +207,45 @@ class Boot(Case):
         self.agent.write(chain__others="http://127.0.0.1:1")
         self.agent.start()
         self.await_signing()
+
+
+class Hung(Case):
+    def test_it_is_killed_and_not_woken(self):
+        self.world.signal(0, signal.SIGSTOP)
+        own = read_signed_height(self.home)
+        self.spare.start()
+        self.await_alarm()
+        self.world.until(lambda: not self.net.pid(0), "the node is gone")
+        self.assert_stays_down(1)
+        self.assertEqual(read_signed_height(self.home), own)
+
+    def test_its_own_signatures_stop_nothing(self):
+        for _ in range(3):
+            self.world.signal(0, signal.SIGSTOP)
+            self.net.next_blocks(8, 1)
+            self.world.signal(0, signal.SIGCONT)
+            self.await_signing()
+        self.assertEqual(self.count_starts(), 1)
+        self.assertNotIn("a different host signs", self.agent.log())
+
+
+class StuckOther(Case):
+    """The only node of chain.others answers, and gets no more blocks."""
+
+    def choose_settings(self):
+        self.proxy = self.enterContext(Proxy(self.net.urls[1]))
+        return {"chain.others": self.proxy.here}
+
+    def test_the_own_node_shows_the_spare(self):
+        stuck = self.net.call(1, "status")
+        self.proxy.changes["status"] = lambda *_: stuck
+        self.proxy.changes["commit"] = lambda params, result: result if params.get("height") else self.net.call(
+            1, "commit", height=stuck["sync_info"]["latest_block_height"])
+        self.kill_host()
+        self.spare.start()
+        self.agent.start()
+        self.await_alarm()
+        self.agent.asked(lambda: not self.net.pid(0), "the node is down")
 
 
 class OnlyAGroup(Case):

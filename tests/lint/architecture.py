@@ -31,7 +31,7 @@ HALT = re.compile(r"\b(?:ladder|roll|statement|halt_summary|halt_summarize)(?:\b
 LED = re.compile(r"node/upgrade/(?:halt\w*|reopen|rehearse|voters)\.[ch]$")
 
 # Whatever stops, starts or changes the node, and the decision about it (coord/HOST.md).
-ACTS = re.compile(r"\b(?:runtime_(?:step|stop_at_once|upgrade|supervise|rest|hurry)|owner_decide)\(")
+ACTS = re.compile(r"\b(?:runtime_(?:step|kill|upgrade|supervise|rest|hurry)|owner_decide)\(")
 OWNER = re.compile(r"node/(?:runtime/|agent/owner\.c$)")
 
 Read = Callable[[str], str]

@@ -1,6 +1,6 @@
 # The protocol as a model that spin explores, and small worlds that are searched through with the core itself.
 
-stagger_fast_executable(host_search "host_search.c;key_search.c" stagger_coord)
+stagger_fast_executable(host_search "host_search.c;key_search.c;key_history_search.c" stagger_coord)
 add_dependencies(first host_search)
 stagger_command(test_host_search unit 120 host_search 3)
 stagger_command(test_host_search_all sweep 3600 host_search 5)

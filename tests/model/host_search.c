@@ -13,6 +13,7 @@
 #include "tests/model/key_search.h"
 
 #define KEY_EVENTS_MORE 4 /* than there are phases */
+#define KEY_HISTORY_EVENTS_MORE 4
 
 static char history[400]; /* of the trial that is being played */
 
@@ -376,6 +377,7 @@ int main(int argc, char **argv)
     int phases = argc > 1 ? (int)strtol(argv[1], NULL, 10) : 3;
     search_starts();
     uint64_t key_count = key_search_run(phases + KEY_EVENTS_MORE);
+    key_count += key_history_search_run(phases + KEY_HISTORY_EVENTS_MORE);
     search_verdicts(phases);
     printf("%zu hosts; %" PRIu64 " histories with a spare; %" PRIu64 " trials, of which %" PRIu64
            " pass and %" PRIu64 " fail\n",

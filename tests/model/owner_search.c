@@ -15,6 +15,7 @@
 enum event {
     /* These happen on a calm host too, in this order of preference. */
     STEP_SUCCEEDS,
+    OPERATOR_RELEASES_KEY,
     OPERATOR_UNPAUSES,
     PARTS_ASK,
     TURN_COMES,
@@ -37,6 +38,7 @@ enum event {
     OPERATOR_CONFIRMS,
     UPGRADE_INFO_IS_RESTORED,
     OLD_VERSION_IS_REQUESTED,
+    SPARE_SIGNS,
     /* These are accidents. */
     STEP_FAILS,
     AGENT_IS_KILLED,
@@ -45,6 +47,7 @@ enum event {
 };
 
 static const char *const event_names[EVENT_COUNT] = {"the step succeeds",
+                                                     "the operator releases the key",
                                                      "the operator unpauses",
                                                      "each part asks again",
                                                      "the turn comes",
@@ -65,6 +68,7 @@ static const char *const event_names[EVENT_COUNT] = {"the step succeeds",
                                                      "the operator confirms the version again",
                                                      "a restore renews upgrade-info.json",
                                                      "the first version is requested",
+                                                     "a spare signs",
                                                      "the step fails",
                                                      "the agent is killed",
                                                      "the host boots"};
@@ -84,6 +88,9 @@ static const uint32_t worlds[] = {
     ALWAYS | BIT(OPERATOR_PAUSES) | BIT(OPERATOR_STOPS_NODE) | BIT(NODE_CRASHES) |
         BIT(RETURN_IS_REQUESTED) | BIT(TIMER_RESTARTS) | BIT(TIMER_PAUSES) | BIT(OPERATOR_CANCELS) |
         BIT(OPERATOR_CONFIRMS),
+    /* A spare signs in the middle of every change. */
+    ALWAYS | BIT(SPARE_SIGNS) | BIT(RESTART_IS_REQUESTED) | BIT(HEIGHT_COMES) | BIT(CHAIN_HALTS) |
+        BIT(OPERATOR_PAUSES),
 };
 
 enum version {
@@ -108,6 +115,8 @@ struct host {
     bool is_suspended, is_launch_done, is_return, has_attempts_version;
     bool is_kept_up;      /* a driver that is the node's parent would start it */
     bool is_left_stopped; /* by a restart or a setting, which no other driver undoes */
+    bool signs_elsewhere;
+    bool is_revived; /* it was killed, and its supervisor has not been told to leave it down */
 };
 
 static enum event path[MOVES_MAX * 2];
@@ -179,7 +188,10 @@ static struct owner_sight look(const struct host *host)
                                 .is_turn_away = turn_step != STEP_NONE,
                                 .turn_step = turn_step,
                                 .is_return = host->is_return,
-                                .has_attempts_version = host->has_attempts_version};
+                                .has_attempts_version = host->has_attempts_version,
+                                .signs_elsewhere = host->signs_elsewhere,
+                                .is_second_signer = host->signs_elsewhere && host->runs};
+    sight.waits_at_gate = sight.is_starting && host->signs_elsewhere;
     if (host->is_suspended)
         sight.ladder =
             host->ladder_goal == WANT_LAUNCH ? OWNER_LADDER_LAUNCHED : OWNER_LADDER_HOLDS;
@@ -221,14 +233,24 @@ static void decide(struct host *host)
         action = owner_decide(&host->record, &sight);
         if (action.verb == OWNER_END_REQUESTS)
             (void)requests_end_outdated(&host->record.requests);
-    } while (action.verb == OWNER_END_REQUESTS);
+        if (action.verb == OWNER_KILL) {
+            host->runs = false;
+            host->is_revived = true;
+            /* In a maintenance the node is the operator's to start. */
+            host->happened |= host->is_in_maintenance ? BIT(OPERATOR_STOPS_NODE) : 0;
+        }
+    } while (action.verb == OWNER_END_REQUESTS || action.verb == OWNER_KILL);
+    host->is_revived &= host->signs_elsewhere && host->record.doing.step != OWNER_STOP;
+    require(!host->signs_elsewhere || !host->runs, "key-watched");
+    require(!host->is_revived || host->record.wanted[CAUSE_RESTART] == WANT_STOP, "key-watched");
     host->is_kept_up = action.verb == OWNER_KEEP_UP;
     require(!host->is_kept_up || !(host->is_in_maintenance || host->is_suspended), "held-down");
     require(!was_busy || action.verb == OWNER_WAIT || action.verb == OWNER_INTERRUPT, "whole");
     if (action.verb != OWNER_BEGIN)
         return;
     host->is_suspended |= host->record.doing.cause == CAUSE_LADDER;
-    check_step(host, was_held);
+    /* A change that has begun before a kill goes on. Its start waits at the gate. */
+    check_step(host, was_held && !has_happened(host, SPARE_SIGNS));
 }
 
 /* Lets each part ask for what it still lacks, as it does after a failure or a kill. */
@@ -264,8 +286,8 @@ static void apply_step(struct host *host, const struct owner_change *done)
 {
     if (done->step == OWNER_STOP || done->step == OWNER_START) {
         host->runs = done->step == OWNER_START;
-        host->is_left_stopped =
-            !host->runs && (done->cause == CAUSE_RESTART || done->cause == CAUSE_SETTING);
+        host->is_left_stopped = !host->runs && !host->is_in_maintenance &&
+                                (done->cause == CAUSE_RESTART || done->cause == CAUSE_SETTING);
     }
     host->is_setting_due &= done->step != OWNER_WRITE_SETTING;
     host->has_attempts_version |= done->step == OWNER_INSTALL && done->cause == CAUSE_LADDER;
@@ -307,7 +329,7 @@ static void kill_agent(struct host *host)
     struct owner_record *record = &host->record;
     memset(record->wanted, 0, sizeof record->wanted);
     memset(&record->doing, 0, sizeof record->doing);
-    record->is_stopped = host->is_launch_done = false;
+    record->is_stopped = host->is_launch_done = host->is_revived = false;
     host->is_suspended = host->ladder_goal != WANT_NOTHING;
     ask_again(host);
 }
@@ -327,7 +349,8 @@ static bool is_possible(const struct host *host, enum event event)
     bool has_halted = host->ladder_goal != WANT_NOTHING;
     bool is_free = !has_halted && !host->is_in_maintenance && host->turn_step == STEP_NONE;
     const bool possible[EVENT_COUNT] = {
-        [STEP_SUCCEEDS] = is_busy,
+        [STEP_SUCCEEDS] = is_busy && !look(host).waits_at_gate,
+        [OPERATOR_RELEASES_KEY] = host->signs_elsewhere,
         [OPERATOR_UNPAUSES] = host->is_in_maintenance,
         [PARTS_ASK] = !is_busy && has_work(host),
         [TURN_COMES] = is_free && find_queued(host),
@@ -348,6 +371,7 @@ static bool is_possible(const struct host *host, enum event event)
         [OPERATOR_CONFIRMS] = is_free && has_happened(host, OPERATOR_CANCELS),
         [UPGRADE_INFO_IS_RESTORED] = host->is_upgraded && host->runs,
         [OLD_VERSION_IS_REQUESTED] = host->is_upgraded,
+        [SPARE_SIGNS] = true,
         [STEP_FAILS] = is_busy,
         [AGENT_IS_KILLED] = true,
         [HOST_BOOTS] = !host->runs};
@@ -413,6 +437,7 @@ static void apply_event(struct host *host, enum event event)
     host->runs = event == HOST_BOOTS ||
                  (host->runs && event != OPERATOR_STOPS_NODE && event != NODE_CRASHES);
     host->is_stuck |= event == NODE_CRASHES;
+    host->signs_elsewhere ^= event == SPARE_SIGNS || event == OPERATOR_RELEASES_KEY;
     host->is_left_stopped &= !host->runs && event != OPERATOR_PAUSES;
     record->is_lent |= event == OPERATOR_LENDS_NODE;
     if (event == TURN_COMES)
@@ -499,6 +524,8 @@ static bool remember(const struct host *host, uint32_t *count)
                                host->is_suspended,
                                host->is_launch_done,
                                host->has_attempts_version,
+                               host->signs_elsewhere,
+                               host->is_revived,
                                host->is_left_stopped};
     uint64_t hash = 1;
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)

@@ -43,7 +43,7 @@ stagger_fast_executable(broken_simulator simulator.c "broken_core;broken_sim;sta
 stagger_fast_executable(broken_search "${search_sources}" "broken_core;PkgConfig::LIBCRYPTO")
 stagger_fast_executable(broken_worlds "${upgrade_worlds}" "broken_core;PkgConfig::LIBCRYPTO")
 stagger_fast_executable(broken_open ../coord/open_search.c "broken_core;PkgConfig::LIBCRYPTO")
-stagger_fast_executable(broken_host "../model/host_search.c;../model/key_search.c" "broken_core;PkgConfig::LIBCRYPTO")
+stagger_fast_executable(broken_host "../model/host_search.c;../model/key_search.c;../model/key_history_search.c" "broken_core;PkgConfig::LIBCRYPTO")
 stagger_fast_executable(broken_group ../model/group_search.c "broken_core;PkgConfig::LIBCRYPTO")
 stagger_fast_executable(broken_owner ../model/owner_search.c "broken_core;PkgConfig::LIBCRYPTO")
 foreach(catcher IN ITEMS simulator search worlds open host group owner)

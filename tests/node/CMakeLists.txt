@@ -94,7 +94,10 @@ stagger_test(test_node_options SOURCES test_node_options.c LIBS stagger_node)
 stagger_test(test_agreed SOURCES test_agreed.c LIBS stagger_node)
 stagger_test(test_halted SOURCES test_halted.c LIBS stagger_node)
 stagger_test(test_mempool SOURCES test_mempool.c LIBS stagger_node)
-stagger_test(test_upgrade_store SOURCES test_upgrade_store.c journal_sim.c LIBS stagger_node)
+if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # gossip is replaced by wrapping its reader
+    stagger_test(test_upgrade_store SOURCES test_upgrade_store.c journal_sim.c LIBS stagger_node)
+    target_link_options(test_upgrade_store PRIVATE "-Wl,--wrap=readiness_read_statement")
+endif()
 if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrapping it
     foreach(name IN ITEMS test_control test_control_path)
         stagger_test(${name} SOURCES ${name}.c control_server.c control_probe.c LIBS stagger_node)
@@ -121,7 +124,7 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrappin
             feed_validator feed_view gossip_count gossip_double gossip_entry gossip_find gossip_record gossip_stats journal_has_gap
             journal_trouble observer_make_summary page_create page_destroy page_publish_state ready_get_digest ready_get_state ready_get_text runtime_health
             runtime_falls runtime_has_exited runtime_installed runtime_traits runtime_name runtime_sees_node runtime_target runtime_version services_find_obstacle
-            chain_compare rpc_call runtime_has_backup runtime_leads_back runtime_previous web_answer web_get_header web_count_streams zclock_mono zclock_time)
+            chain_compare readiness_read_statement rpc_call runtime_has_backup runtime_leads_back runtime_previous web_answer web_get_header web_count_streams zclock_mono zclock_time)
         target_link_options(test_incidents PRIVATE "-Wl,--wrap=${name}")
         target_link_options(test_alarm_facts PRIVATE "-Wl,--wrap=${name}")
     endforeach()

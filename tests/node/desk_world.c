@@ -14,6 +14,7 @@
 #include "node/upgrade/steps.h"
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/halt.h"
+#include "node/upgrade/missed_fork.h"
 #include "node/upgrade/upgrade.h"
 #include "node/state/permit.h"
 
@@ -56,6 +57,18 @@ struct halt_summary halt_summarize(const struct agent *a)
 {
     (void)a;
     return (struct halt_summary){.name = ""};
+}
+
+bool halt_has_network_left(const struct agent *agent)
+{
+    (void)agent;
+    return false;
+}
+
+bool halt_begins_chain(const struct agent *agent, const char *chain_id)
+{
+    (void)agent, (void)chain_id;
+    return false;
 }
 
 json_t *upgrade_json(const struct agent *a)

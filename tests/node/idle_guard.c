@@ -82,12 +82,6 @@ void agreed_take_start_answer(struct agent *a, enum start_answer answer, struct 
     (void)a, (void)answer, (void)why;
 }
 
-bool guard_is_node_seen_running(const struct agent *a)
-{
-    (void)a;
-    return false;
-}
-
 bool guard_is_new_version_silent(const struct agent *a)
 {
     (void)a;
@@ -158,4 +152,10 @@ const char *guard_ask_version_name(struct agent *a, const char *version)
 void guard_forget_version_name(struct agent *a)
 {
     (void)a;
+}
+
+bool guard_does_second_signer_run(const struct agent *a)
+{
+    (void)a;
+    return false;
 }

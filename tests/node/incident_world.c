@@ -92,9 +92,10 @@ STAND_IN(json_t *, observer_make_summary, const struct feed *feed)
 STAND_IN(uint64_t, rpc_call, struct rpc *rpc, const char *method, json_t *params, uint32_t endpoint,
          rpc_done *done, void *owner)
 {
-    (void)rpc, (void)method, (void)endpoint, (void)done, (void)owner;
+    (void)rpc, (void)endpoint, (void)done, (void)owner;
     json_decref(params);
-    return 1;
+    /* A node that leaves this call unanswered is executing a block. */
+    return strcmp(method, "dump_consensus_state") != 0;
 }
 
 STAND_IN(uint64_t, chain_compare, struct chain *chain, chain_compared *done, void *owner)
@@ -202,6 +203,15 @@ STAND_IN(struct gossip_entry, gossip_entry, const struct gossip *gossip, uint32_
     (void)gossip;
     return (struct gossip_entry){.address = view_validator(night.chain.view, member)->address,
                                  .known = member > 0};
+}
+
+/* Every agent keeps saying what the roll has from it. */
+STAND_IN(bool, readiness_read_statement, const struct agent *agent, const uint8_t *address,
+         const uint8_t *plan, struct statement *statement)
+{
+    (void)agent, (void)address, (void)plan;
+    *statement = (struct statement){.words.word = ROLL_SILENT};
+    return true;
 }
 
 STAND_IN(enum gossip_double, gossip_double, const struct gossip *gossip)
@@ -368,6 +378,14 @@ static void update_node_comparison(void)
     all->count = 2;
     all->witnesses[0].answered = night.chain.node.up;
     all->witnesses[1].answered = night.reachable;
+    for (uint32_t i = 0; i < all->count; i++) {
+        all->witnesses[i].verdict = CHAIN_WELL;
+        snprintf(all->witnesses[i].status.chain_id, sizeof all->witnesses[i].status.chain_id, "%s",
+                 night.agent->self.chain_id);
+        all->witnesses[i].status.latest_height = (int64_t)night.chain.height;
+        all->witnesses[i].status.latest_time_ms =
+            view_pulse(night.chain.view, view_head(night.chain.view))->time.ms;
+    }
     if (night.reachable && night.chain_stopped)
         witness_record_height(&night.agent->witnesses.others, night.chain.height);
 }

@@ -159,7 +159,7 @@ void runtime_step(struct runtime *r, enum coord_step_kind step)
         unrecorded_step = step;
 }
 
-void runtime_stop_at_once(struct runtime *r)
+void runtime_kill(struct runtime *r)
 {
     runtime_step(r, STEP_STOP);
 }

@@ -340,6 +340,14 @@ static void the_era_begins_as_soon_as_the_new_version_is_final(void **state)
     assert_int_equal(agent->owner.requests.era, NOW.ms / 1000);
 }
 
+static bool are_agents_heard;
+
+bool __wrap_readiness_read_statement(void);
+bool __wrap_readiness_read_statement(void)
+{
+    return are_agents_heard;
+}
+
 /* Of four validators, this one has a remote signer. */
 static void only_ready_hosts_can_bring_the_network_back(void **state)
 {
@@ -347,15 +355,20 @@ static void only_ready_hosts_can_bring_the_network_back(void **state)
     struct halt *halt = &agent->upgrade->halt;
     char text[UPGRADE_TEXT_MAX];
     set_voters(4);
-    halt->remote = true;
+    halt->remote = are_agents_heard = true;
     halt->core.memory.state = LADDER_READY;
     for (uint32_t i = 1; i < 4; i++)
         halt->voters.voices[i].record.word = ROLL_READY;
     halt_describe(halt, text, sizeof text);
     assert_non_null(strstr(text, "can bring the network back, but only if all"));
+    are_agents_heard = false;
+    halt_describe(halt, text, sizeof text);
+    assert_null(strstr(text, "can bring the network back"));
+    are_agents_heard = true;
     halt->voters.voices[3].record.word = ROLL_PREPARING;
     halt_describe(halt, text, sizeof text);
     assert_non_null(strstr(text, "cannot bring the network back"));
+    are_agents_heard = false;
 }
 
 static void commands_are_refused_before_launch(void **state)

@@ -82,7 +82,7 @@ def clock_off(world: World) -> None:
     world.ready(0, None, **clock_of(clock))
 
 
-@scene("check_minor_concerns", "web.listen: the page cannot be served")
+@scene("concerns_check_care", "web.listen: the page cannot be served")
 def page_taken(world: World) -> Acts:
     """A different process uses the page's port."""
     world.devnet()
@@ -106,7 +106,7 @@ class Receiver(http.server.BaseHTTPRequestHandler):
         pass
 
 
-@scene("check_minor_concerns", '"notify"', "accepts no messages", limit_s=200)
+@scene("concerns_check_care", '"notify"', "accepts no messages", limit_s=200)
 def messages_refused(world: World) -> Acts:
     """Messages are refused."""
     net = world.devnet()
@@ -119,7 +119,7 @@ def messages_refused(world: World) -> Acts:
     return {"accepts no messages": lambda: setattr(Receiver, "status", 200)}
 
 
-@scene("check_minor_concerns", '"host"', "although this host has rebooted for it")
+@scene("concerns_check_care", '"host"', "although this host has rebooted for it")
 def boot_file(world: World) -> Acts:
     """The file that requests a reboot is still there after the reboot."""
     net = world.devnet()
@@ -131,7 +131,7 @@ def boot_file(world: World) -> Acts:
     return {"remove it": wanted.unlink}
 
 
-@scene("check_minor_concerns", '"host"', "requests a second reboot within a day")
+@scene("concerns_check_care", '"host"', "requests a second reboot within a day")
 def second_boot(world: World) -> None:
     """The file that requests a reboot is written again after that reboot. It is in /run, which each boot empties."""
     world.devnet()
@@ -144,7 +144,7 @@ def second_boot(world: World) -> None:
     wanted.touch()
 
 
-@scene("check_minor_concerns", '"funds"', "join, pause, unpause, activate")
+@scene("concerns_check_care", '"funds"', "join, pause, unpause, activate")
 def poor(world: World) -> Acts:
     """The account is almost empty."""
     net = world.devnet()
@@ -185,3 +185,13 @@ def gossiping(world: World, number: int, seeds: list[str], above: int = 50) -> s
                                  "gossip.seeds": "\n    ".join(seeds) or None})
     return subprocess.run([world.tools / "stagger", "gossip-key", "--config", agent.conf], stdout=subprocess.PIPE, text=True,
                           check=True).stdout.strip()
+
+
+@scene("check_damaged_records", says="could not be read")
+def damaged_record(world: World) -> None:
+    """A file in agent.dir was cut short while no agent ran."""
+    world.devnet()
+    agent = world.ready()
+    agent.stop()
+    (agent.dir / "key.json").write_text('{"version": 1, "settl')
+    agent.start()

@@ -7,6 +7,7 @@ from tests.runbook.scenes_care import gossiping, start_devnet_with_clock
 from tests.runbook.world import QUICK, Acts, World, scene
 from tests.support.agent_case import Proxy
 from tests.support.net import Devnet
+from tests.support.rpc_server import Reply
 
 
 def hide_peers(world: World) -> str:
@@ -93,6 +94,18 @@ def no_other_node(world: World) -> Acts:
     net = world.devnet()
     world.ready(0, {"chain.node": hide_peers(world), "chain.others": None})
     return halted(net)
+
+
+@scene("report_busy_node", says="seems to be executing one")
+def long_block(world: World) -> Acts:
+    """All nodes work on one block for long. CometBFT then answers `status`, and nothing that needs its consensus lock."""
+    net = world.devnet()
+    node = world.stack.enter_context(Proxy(net.urls[0], {"dump_consensus_state": lambda _, dump: dump}))
+    world.ready(0, {"chain.node": node.here, "chain.others": None})
+    node.changes["dump_consensus_state"] = lambda *_: Reply(silent=True)
+    resume = next(iter(halted(net).values()))
+    world.never = "stagger reboot --now"
+    return {"wait, since a restart": node.changes.clear, "No one is seen ahead": resume}
 
 
 @scene("check_validator_count", "low-validator state")

@@ -1,6 +1,7 @@
 """Scenes for concerns about an upgrade: the vote, missing preparations, the halt, and the outcome."""
 from __future__ import annotations
 
+import shutil
 import signal
 import time
 from collections.abc import Iterable
@@ -245,6 +246,36 @@ def other_genesis(world: World) -> Acts:
         program.write_text(text)
         world.run(1, "stagger upgrade retry")
     return {"compare the exports": fix_export_and_retry}
+
+
+@scene("report_missed_fork", says="has forked without this node", limit_s=600)
+def away_over_a_fork(world: World) -> Acts:
+    """The host is off from before the halt until the other agents have finished the fork."""
+    net = world.devnet("kira", 5, *VOTES)
+    start_all_agents(world, upgrade__mode="auto")
+    propose_upgrade(world, GOOD, "--new-chain-id", "next-1", ahead_s=60)
+    agent, home = world.agents[0], net.home_of(0)
+    agent.says("ready for the upgrade")
+    agent.kill()
+    world.signal(0, signal.SIGKILL)
+    for number in range(1, net.count):
+        poll(lambda number=number: world.status(number).get("chain_id") == "next-1", "the others have finished", 900, 1)
+    agent.start()
+
+    def set_up_new_node() -> None:
+        agent.stop()
+        if net.pid(0):
+            world.signal(0, signal.SIGKILL)
+        world.until(lambda: not net.pid(0), "the node is gone")
+        shutil.copy(net.home_of(1) / "config/genesis.json", home / "config/genesis.json")
+        shutil.copy(world.program_of(0, GOOD), world.program_of(0))
+        for folder in (home / "data", agent.dir):
+            shutil.rmtree(folder)
+        (home / "data").mkdir()
+        (home / "data/priv_validator_state.json").write_text('{"height": "0", "round": 0, "step": 0}')
+        agent.write(chain__id="next-1")
+        agent.start()
+    return {"set up a new node": set_up_new_node}
 
 
 @scene("report_attempt_failing_here", says="its data cannot be built", limit_s=200)

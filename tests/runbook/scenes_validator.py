@@ -14,8 +14,10 @@ from tests.runbook.scenes_care import (
     start_devnet_with_clock,
 )
 from tests.runbook.world import QUICK, Acts, SwitchableProxy, World, scene
+from tests.support.agent_case import Proxy
 from tests.support.net import STAGGER, Devnet, poll
-from tests.support.spare import Spare
+from tests.support.rpc_server import RpcError
+from tests.support.spare import STATE, Spare
 from tests.support.wire import Account, balance_of, disable, enable, record_of, trustee
 
 # --- its node ---
@@ -122,6 +124,33 @@ def spare_has_taken_over(world: World) -> Acts:
     spare.start()
     agent.start()
     return {"stop the other node for good": spare.stop}
+
+
+@scene("concerns_check_signing_file", "CONCERN_ELSEWHERE", "while its signing state stood still", chains=("cosmos",))
+def stale_home(world: World) -> Acts:
+    """process.home names a copy of the node's home."""
+    net = world.devnet()
+    stale = net.home / "stale"
+    for name in ("config/priv_validator_key.json", "config/genesis.json", STATE):
+        (stale / name).parent.mkdir(parents=True, exist_ok=True)
+        (stale / name).write_bytes((net.home_of(0) / name).read_bytes())
+    world.ready(0, {"process.home": stale})
+    return {"Correct process.home": lambda: world.change(process__home=net.home_of(0))}
+
+
+@scene("concerns_check_signing_file", "far beyond this chain's", chains=("cosmos",))
+def state_of_a_different_chain(world: World) -> Acts:
+    """In a maintenance, the signing state of a much longer chain lands in the home."""
+    net = world.devnet()
+    agent, state = world.ready(0, world.in_its_hands()), net.home_of(0) / STATE
+    agent.asked(lambda: agent.command("pause", "--force", "--reason", "work", "--wait")[0] == 0, "the pause")
+    own = state.read_text()
+    state.write_text('{"height": "99999999", "round": 0, "step": 0}')
+
+    def put_own_state_back() -> None:
+        state.write_text(own)
+        world.run(0, "stagger unpause")
+    return {"put its own priv_validator_state.json back": put_own_state_back}
 
 
 @scene("report_lowered_signing_state", says="its signing state is lower than before", chains=("kira", "cosmos"))
@@ -298,6 +327,21 @@ def paused_elsewhere(world: World) -> None:
     """The validator was paused with `stagger tx`, not through its agent."""
     world.devnet()
     world.ready().command("tx", "pause", "--wait", "--force")
+
+
+@scene("check_set_membership", "the agent is asking the chain why", chains=("cosmos",), limit_s=150)
+def jailed_while_queries_fail(world: World) -> Acts:
+    """The validator is jailed, and for a while no query about it is answered."""
+    net = world.devnet("cosmos", 4, "--timeout-propose", "300ms", "--signed-blocks-window", "1000", "--jail-time", "1s")
+    node = world.stack.enter_context(Proxy(net.urls[0]))
+    world.ready(0, {"chain.node": node.here, "chain.others": None})
+
+    def refuse_query(*_: object) -> None:
+        raise RpcError("the application is busy")
+    node.changes["abci_query"] = refuse_query
+    net.next_blocks(5)
+    net.node("jail", 0)
+    return {"asking the chain why": node.changes.clear, "jailed": lambda: net.node("unjail", 0)}
 
 
 @scene("check_set_membership", "cannot pay for its return")

@@ -255,6 +255,8 @@ class DockerDriver(Driver):
             container.service.start(Actor.STAGGER)
         elif action == "stop":
             await container.stop(int(query.get("t", 10)))
+        elif action == "kill" and container.service.process:
+            await container.stop(0)
         elif action == "update":
             container.set_policy(body["RestartPolicy"])
             return 200, {"Warnings": []}

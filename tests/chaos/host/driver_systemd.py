@@ -1,5 +1,6 @@
 """A host on which systemd runs the node as node.service. It answers on the system bus, and to systemctl and journalctl."""
 import asyncio
+import signal
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
@@ -77,6 +78,10 @@ class SystemdDriver(ScriptedDriver):
         if call.member == "GetUnitProcesses":
             process = self.service.process
             return "a(sus)", [[(GROUP, process.pid, " ".join([str(self.find_binary()), *self.arguments]))] if process else []]
+        if call.member == "KillUnit":
+            if self.service.process:
+                self.service.process.send(signal.SIGKILL)
+            return "", ()
         if call.member in ("StartUnit", "StopUnit", "RestartUnit"):
             self.jobs += 1
             self.open_jobs.append(self.jobs)

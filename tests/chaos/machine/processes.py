@@ -57,7 +57,7 @@ class Process:
         return self.status
 
     async def stop(self, grace_s: float) -> None:
-        self.send(signal.SIGTERM)
+        self.send(signal.SIGTERM if grace_s else signal.SIGKILL)
         timer = asyncio.get_running_loop().call_later(grace_s, self.send, signal.SIGKILL)
         await self.wait()
         timer.cancel()

@@ -1,0 +1,41 @@
+/* What the files that watch the key call in one another.
+ *
+ *     key_start.c    what a start has to wait for
+ *     key.c          which key is watched, when the node is read and the sources are asked, and the verdict
+ *     key_reading.c  one look at the signing state and the node
+ *     key_scan.h     the key's signatures in the sources' blocks
+ *     key_record.c   what has to outlast the agent */
+#ifndef STAGGER_NODE_GUARD_KEY_INTERNAL_H
+#define STAGGER_NODE_GUARD_KEY_INTERNAL_H
+
+#include "node/guard/guard.h"
+
+/* --- key.c --- */
+
+/* Reads the node's key, chain and genesis again. If key or chain have changed, the history begins again, and it returns true. */
+bool key_identify(struct agent *agent);
+/* Returns whether the node has shown the chain's latest block a moment ago. No source can know more then. */
+bool key_is_node_current(const struct agent *agent);
+/* Begins the rounds with the sources that are due. */
+void key_ask_sources(struct agent *agent);
+/* Adds the reading to the history in place of one in progress, and acts on the verdict. */
+void key_end_reading(struct agent *agent, const struct key_reading *reading);
+
+/* --- key_reading.c --- */
+
+void key_locate_state_file(struct agent *agent);
+/* Returns a reading with the time and the signing state. What it says of the node is left to the caller. */
+struct key_reading key_begin_reading(const struct agent *agent);
+/* Returns what a node is if it does not answer. */
+enum key_node key_judge_unheard_node(const struct agent *agent);
+/* Adds the node's answer to `status`, which can be NULL. Without one, the node is down only if it was when the reading began. */
+void key_complete_reading(const struct agent *agent, struct key_reading *reading,
+                          const struct rpc_answer *answer);
+
+/* --- key_record.c --- */
+
+void key_load_record(struct agent *agent);
+/* Writes key.json. If that fails, guard_poll_key() tries again. */
+void key_save_record(struct agent *agent);
+
+#endif

@@ -1,0 +1,64 @@
+/* Adds to each start what is known of the key, and makes it wait for the nodes that could know more (coord/key.h). */
+#include "node/guard/key_internal.h"
+
+#define GATE_GAP_MS 1500 /* a start that waits asks more often than this */
+#define SAME_START_MS 30000
+#define AFTER_START_MS 120000 /* for so long the node is read in haste, unless it answers */
+
+/* Returns for how long the agent has been unable to tell whose the key's latest signatures are, or -1 if it can tell. In an upgrade the
+ * other nodes are down too, and nothing is gained by waiting for them. */
+static int64_t measure_doubt_ms(const struct agent *agent, const struct key_sight *sight)
+{
+    const struct guard_key *key = &agent->guard.key;
+    int64_t now_ms = zclock_mono();
+    bool has_run = key->has_seen_node_run || key->history.voting_at > 0;
+    if (agent_is_upgrading(agent))
+        return -1;
+    if (!has_run && now_ms - key->opened_ms < KEY_FIRST_WAIT_MS)
+        return now_ms - key->opened_ms;
+    return sight->is_signing_now && !key_knows_state(&key->history) ? now_ms - key->gate_since_ms
+                                                                    : -1;
+}
+
+void guard_add_key_facts(struct agent *agent, struct start_facts *facts)
+{
+    struct guard_key *key = &agent->guard.key;
+    int64_t now_ms = zclock_mono();
+    enum start_answer before = agent->guard.answer;
+    key_identify(agent);
+    /* One start asks several times, before and after its hooks, and waits only once. */
+    bool is_same_start = key->gate_since_ms != 0 && now_ms - key->gate_asked_ms < SAME_START_MS &&
+                         (start_is_allowed(before) || start_is_delayed(before));
+    if (!is_same_start)
+        key->gate_since_ms = now_ms;
+    key->gate_asked_ms = now_ms;
+    facts->signs_elsewhere = guard_signs_elsewhere(agent);
+    facts->has_left_its_state = key->is_local && key->is_in_doubt;
+    if (!key->is_local || guard_awaits_key_release(agent) || key_is_node_current(agent))
+        return;
+    if (key->hastes_until_ms < now_ms + GATE_GAP_MS)
+        key->hastes_until_ms = now_ms + GATE_GAP_MS;
+    key_ask_sources(agent);
+    const struct key_sight sight = guard_get_key_sight(agent);
+    facts->awaits_evidence =
+        key_delays_start(&sight, now_ms - key->gate_since_ms, measure_doubt_ms(agent, &sight));
+}
+
+void guard_note_key_start(struct agent *agent)
+{
+    struct guard_key *key = &agent->guard.key;
+    struct key_reading reading = key_begin_reading(agent);
+    reading.node = key_judge_unheard_node(agent);
+    key_end_reading(agent, &reading);
+    key_note_start(&key->history);
+    key->gate_since_ms = key->current_ms = 0;
+    key->has_seen_node_run = true;
+    key->hastes_until_ms = reading.at_ms + AFTER_START_MS;
+    wake_set(key->wake, 0);
+}
+
+struct instant guard_get_down_since(const struct agent *agent)
+{
+    const struct key_history *history = &agent->guard.key.history;
+    return history->idle_since_ms != 0 ? key_find_idle_since(history) : agent_now();
+}

@@ -1,0 +1,100 @@
+/* Finds the concerns that are not urgent: endpoints, records, the web page, notifications, the host, its clock, and funds. */
+#include <string.h>
+
+#include "node/driver/remedy.h"
+#include "node/state/damage.h"
+#include "node/status/concern.h"
+#include "node/status/status.h"
+#include "node/upgrade/missed_fork.h"
+#include "node/web/web.h"
+#include "proto/base/input.h"
+#include "proto/base/shown.h"
+
+/* Adds a warning that is not urgent, and returns it. */
+static struct concern *add_minor_concern(struct concerns *all, const char *about, const char *text)
+{
+    return concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, about, 0, "%s", text);
+}
+
+/* Reports the warnings from the periodic comparison of endpoints. Whether the own node answers
+ * and is in sync is left to the feed, which knows better. */
+static void check_endpoints(const struct agent *agent, struct concerns *all)
+{
+    const char *line;
+    enum chain_verdict verdict = chain_comparison(agent->chain)->witnesses[0].verdict;
+    bool outdated = (agent->feed || concern_has_error(all, MESSAGE_NODE)) &&
+                    (verdict == CHAIN_SILENT || verdict == CHAIN_LAGS);
+    uint32_t endpoint;
+    for (uint32_t i = 0; (line = chain_warning(agent->chain, i, &endpoint)); i++) {
+        const char *url = rpc_endpoint_url(agent->rpc, endpoint);
+        size_t length = strlen(url);
+        bool named = strncmp(line, url, length) == 0 && strncmp(line + length, ": ", 2) == 0;
+        const struct chain_witness *witness = &chain_comparison(agent->chain)->witnesses[endpoint];
+        if (witness->verdict == CHAIN_FOREIGN &&
+            (agent->follow.halted || halt_begins_chain(agent, witness->status.chain_id)))
+            continue; /* it may be of the chain that the upgrade begins */
+        if (endpoint > 0 || !outdated)
+            concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, url, 0, "%s, %s, has a problem: %s",
+                        url, endpoint > 0 ? "a node of chain.others" : "this validator's own node",
+                        line + (named ? length + 2 : 0));
+    }
+}
+
+/* Warns if this host's clock differs from the chain's. */
+static void check_host_clock(const struct agent *agent, struct concerns *all)
+{
+    int64_t off_ms = agent->follow.clock_off_ms;
+    char by[INPUT_DURATION_MAX];
+    if (off_ms != 0)
+        concern_set_remedy(
+            agent,
+            concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "clock", 0,
+                        "this host's clock is %s %s the chain's: `timedatectl set-ntp "
+                        "true` or chrony corrects it; until then this node's votes and the agent's "
+                        "timeouts are off",
+                        concern_format_duration(off_ms < 0 ? -off_ms : off_ms, by),
+                        off_ms < 0 ? "behind" : "ahead of"),
+            SHELL_LINE("timedatectl", "set-ntp", "true"));
+}
+
+static void check_damaged_records(const struct agent *agent, struct concerns *all)
+{
+    struct damaged_record record;
+    char path[PATH_MAX], line[SHELL_TEXT_MAX];
+    for (uint32_t place = 0; damage_find_next(agent, &place, &record);) {
+        text_fit(path, sizeof path, "%s/%s", agent_dir(agent), record.aside);
+        const struct shell_line remove = SHELL_LINE("rm", path);
+        concern_set_remedy(agent,
+                           concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, record.aside, 0,
+                                       "%s; ask again for what is missing, and run `%s`",
+                                       record.text, shell_write_line(&remove, line)),
+                           remove);
+    }
+}
+
+void concerns_check_care(const struct agent *agent, struct concerns *all)
+{
+    const char *unseen = agent->web ? web_get_listen_error(agent->web) : "";
+    struct advice funds;
+    concern_mark_known(all, MESSAGE_CARE, agent->turn.started && status_node_answers(agent));
+    if (agent->chain && !agent->life.suspended) /* it is asked for nothing then */
+        check_endpoints(agent, all);
+    check_damaged_records(agent, all);
+    if (*unseen)
+        concern_add(
+            all, MESSAGE_CARE, MESSAGE_WARNING, "web", 0,
+            "web.listen: the page cannot be served at %.80s: %s; trying again every few seconds",
+            settings_text(agent->settings, SETTING_WEB_LISTEN), unseen);
+    if (*agent->log.notify_trouble)
+        concern_set_remedy(agent, add_minor_concern(all, "notify", agent->log.notify_trouble),
+                           SHELL_LINE("stagger", "notify", "--test"));
+    if (*agent->log.host_trouble)
+        concern_set_remedy(agent, add_minor_concern(all, "host", agent->log.host_trouble),
+                           remedy_make_reboot_command(agent->settings));
+    if (!agent->turn.started)
+        return;
+    check_host_clock(agent, all);
+    if (agent->core.own.known && !agent->core.own.funded &&
+        !concerns_lack_funds_for_return(agent, &funds) && advise_funds_for_turn(agent, &funds))
+        concern_set_remedy(agent, add_minor_concern(all, "funds", funds.text), funds.remedy);
+}
