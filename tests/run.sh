@@ -11,7 +11,7 @@
 #                               continues where it was stopped
 #     sh tests/run.sh real      real nodes and programs: sekaid, simd, CometBFT, cosmovisor, dockerd, systemd, serf, earlier
 #                               releases; those that are missing are built first, which needs Go (tests/real/README.md). It also
-#                               builds the presets that no other suite does
+#                               builds the presets that no other suite does, continues where it was stopped, and ends with one table
 #
 # In the first two no result depends on how fast the machine is. Ends with ctest's closing lines; the exit status is 0 when
 # everything was built and no test failed. Where CI is set, each run also leaves its results in build/RUN/junit.xml.
@@ -57,6 +57,7 @@ if [ "${1-}" = seeds ]; then
     cmake --build --preset dev
     exec cmake --build --preset dev --target sweeps -- -k 0
 fi
+[ "${1-}" != real ] || exec python3 -B -m tests.tools.resume "$runs"
 for preset in $runs; do
     case "$preset" in
     first | unit) jobs=$(($(nproc) + 2)) ;; # two units wait for a minute

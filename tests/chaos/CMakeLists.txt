@@ -1,7 +1,7 @@
 # The chaos test: see README.md.
 
 add_library(chaos_preload MODULE native/preload_time.c native/preload_files.c native/preload_hosts.c native/preload_memory.c
-    native/preload_moments.c)
+    native/preload_moments.c native/preload_order.c native/preload_random.c)
 add_library(chaos_driver MODULE native/driver.c)
 add_executable(chaos_puppet native/puppet.c)
 foreach(target IN ITEMS chaos_preload chaos_driver chaos_puppet)
@@ -15,6 +15,7 @@ stagger_pytest(test_chaos_comparisons unit 120 test_comparisons.py)
 stagger_pytest(test_chaos_networks unit 120 test_networks.py)
 stagger_pytest(test_chaos_judge unit 120 test_judge.py)
 stagger_script(chaos_few run 600)
+stagger_script(chaos_twice run 600)
 stagger_script(chaos_network long 900 PROPERTIES COST 200)
 stagger_script(chaos_mended long 1800 PROPERTIES COST 400)
 stagger_script(chaos_dry_runs long 1800)

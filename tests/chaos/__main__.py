@@ -14,7 +14,7 @@ from pathlib import Path
 
 from .calm import CALM_STORIES
 from .campaign import play_campaign
-from .comparisons import CHECKS, LAST_RELEASE, make_kill_series, make_release_series
+from .comparisons import CHECKS, LAST_RELEASE, SAME_LOG, make_kill_series, make_release_series, repeat_series
 from .expected import EXPECTED, Listed, parse_expected
 from .judge import INVARIANTS
 from .ledger import list_harness_sources, name_ledger
@@ -22,14 +22,14 @@ from .machine.sandbox import Unavailable
 from .pair_table import format_pairs, measure_share
 from .progress import Progress
 from .report import Report, format_log
-from .runner import SOURCE, TRIES_MAX, Result, Runner, build_released
+from .runner import SOURCE, Result, Runner, build_released
 from .series import Series, make_calm_series, make_seed_series, make_single_series
 from .shrink import shrink
 from .story import Story
 from .summary import Summary
 
 SKIP = 77
-ALL_SEEDS = "1-3413,10001-10300"
+ALL_SEEDS = "1-3413,3501-3700,10001-10300,100001-100048"
 PAIRS_SHARE_MIN = 0.95  # of the possible ones, in a run of all seeds
 FAULTY_RELEASE = "71fa521"
 DEFAULT_BUILD = SOURCE / "build/dev"
@@ -71,9 +71,7 @@ def parse_options() -> argparse.Namespace:
                          help=f"judge a released program, built from the repository's history; default {FAULTY_RELEASE}")
     parser.add_argument("--devnet", type=Path, help="the stagger that runs the devnet; default that of the build")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), help="stories at a time; default one for each processor")
-    parser.add_argument("--any-speed", action="store_true", help="judge only by the invariants that do not depend on the machine's speed")
-    parser.add_argument("--until", choices=INVARIANTS, metavar="INVARIANT",
-                        help=f"play each story of --seeds or --story again until it violates this one, at most {TRIES_MAX} times")
+    parser.add_argument("--twice", action="store_true", help="play each story of --seeds or --story twice, and compare the logs")
     parser.add_argument("--no-shrink", action="store_true", help="do not shrink the first story of each kind of violation")
     parser.add_argument("--expect", type=parse_expectation, metavar="N|NAMES",
                         help="succeed if at least N of the nine invariants of the design are violated, or all of these, such as whole,held-down")
@@ -85,8 +83,8 @@ def parse_options() -> argparse.Namespace:
     options = parser.parse_args()
     if options.sample is not None and not (options.sample > 0 and (options.kills or options.as_released)):
         parser.error("--sample takes a number above 0, and needs --kills or --as-released")
-    if options.until and not (options.seeds or options.story):
-        parser.error("--until needs --seeds or --story")
+    if options.twice and not (options.seeds or options.story):
+        parser.error("--twice needs --seeds or --story")
     if options.jobs < 1:
         parser.error("--jobs takes a number above 0")
     return options
@@ -111,8 +109,7 @@ class Printer:
         option, value = self.series[name].option, name
         if not option:
             option, value = "--story", self.find_story(name).to_json()
-        until = ["--until", invariant] if invariant in INVARIANTS and option in ("--seeds", "--story") else []
-        return self.format_command(*until, option, value)
+        return self.format_command(*["--twice"] * (invariant == SAME_LOG), option, value)
 
     def print_result(self, summary: Summary, result: Result) -> None:
         lines = self.report.format_findings(summary)
@@ -136,11 +133,11 @@ class Printer:
             if shrinks and key[0] in INVARIANTS:
                 story = shrink(runner, self.find_story(name), key)
                 print("    shrunk to:", *story.describe().splitlines(), sep="\n        ")
-                print(f"    {self.format_command('--until', key[0], '--story', story.to_json())}", flush=True)
+                print(f"    {self.format_command('--story', story.to_json())}", flush=True)
 
     def print_verdict(self) -> None:
         if obsolete := self.report.list_obsolete_lines():
-            print(f"\nthese violations have not occurred; remove them from {EXPECTED.relative_to(SOURCE)} if --until does not find them either:",
+            print(f"\nthese violations have not occurred; remove them from {EXPECTED.relative_to(SOURCE)}:",
                   *obsolete, sep="\n    ")
         if self.options.print_unlisted and (unlisted := self.report.format_unlisted()):
             print(f"\nadd to {EXPECTED.relative_to(SOURCE)}, with each comment rewritten to say the fault:\n{unlisted}")
@@ -159,11 +156,10 @@ def list_series(options: argparse.Namespace, runner: Runner) -> list[Series]:
         return [make_kill_series(runner, options.kills, options.sample)]
     if options.as_released is not None:
         return [make_release_series(runner, build_release(), options.as_released, options.sample)]
-    if options.seeds:
-        return [make_seed_series(runner, options.seeds)]
     if options.calm:
         return [make_calm_series(runner)]
-    return [make_single_series(runner, Story(**json.loads(options.story)))]
+    series = make_seed_series(runner, options.seeds) if options.seeds else make_single_series(runner, Story(**json.loads(options.story)))
+    return [repeat_series(runner, series) if options.twice else series]
 
 
 def read_expected() -> Listed:
@@ -183,19 +179,17 @@ def run_stories(options: argparse.Namespace, scratch: Path) -> int:
     build, began = options.build.resolve(), time.monotonic()
     program = build_released(build, options.released) if options.released else options.program or build / "stagger"
     listed = read_expected() if program.resolve() == (build / "stagger").resolve() else set()
-    report = Report(listed, [name for name, invariant in INVARIANTS.items() if options.any_speed and invariant.depends_on_speed])
+    report = Report(listed)
     if options.keep:
         options.keep.mkdir(parents=True, exist_ok=True)
     runner = Runner(build, program, options.devnet or build / "stagger", options.jobs, scratch, options.keep)
-    runner.until = options.until
     ledger = find_ledger(options, runner) if options.resume else None
     all_series = list_series(options, runner)
     if not any(series.stories for series in all_series):
         sys.exit(f"no story has such a name; the names begin with one of {', '.join(CALM_STORIES)}")
     printer = Printer(options, all_series, report)
     play_campaign(all_series, report, Progress(sys.stderr), ledger, printer.print_result)
-    print(f"\n{report.format_totals()}; this run has taken {time.monotonic() - began:.0f} s")
-    runner.until = None
+    print(f"\n{report.format_excuses()}\n\n{report.format_totals()}; this run has taken {time.monotonic() - began:.0f} s")
     runner.keep = None  # the files of a shrunk story would be mixed with those that were asked for
     printer.print_failures(runner, listed=True)
     printer.print_failures(runner, listed=False)
@@ -210,6 +204,8 @@ def run_stories(options: argparse.Namespace, scratch: Path) -> int:
 
 def main() -> int:
     options = parse_options()
+    if sys.flags.hash_randomization:  # the order of Python's sets has to be the same in each run
+        os.execve(sys.executable, sys.orig_argv, os.environ | {"PYTHONHASHSEED": "0"})
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(128 + signal.SIGTERM))  # so that the temporary folders are removed
     try:
         with tempfile.TemporaryDirectory(prefix="stagger-chaos-") as scratch:

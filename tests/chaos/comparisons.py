@@ -1,6 +1,7 @@
-"""Two checks that need no invariant. Each compares two runs of a calm story (calm.py).
+"""Three checks that need no invariant. Each compares two runs of a story.
 
-    same-end      it ends in the same state if the agent is killed at any one moment
+    same-log      played twice, it gives the same log
+    same-end      a calm story (calm.py) ends in the same state if the agent is killed at any one moment
     as-released   if the last release completes it on some host, the program under test completes it there too
 """
 import hashlib
@@ -9,6 +10,7 @@ from collections import Counter
 from collections.abc import Iterator
 from fnmatch import fnmatchcase
 from functools import partial
+from itertools import zip_longest
 
 from .calm import CALM_STORIES
 from .end_state import list_last_tries
@@ -17,8 +19,8 @@ from .judge import Violation
 from .runner import Result, Runner
 from .series import Played, Series, Stories, play_stories
 
-SAME_END, AS_RELEASED = CHECKS = ("same-end", "as-released")
-LAST_RELEASE = "8ba1b9e"
+SAME_LOG, SAME_END, AS_RELEASED = CHECKS = ("same-log", "same-end", "as-released")
+LAST_RELEASE = "6ac7082"
 HOSTS_PER_STORY = 10
 BATCH_PER_JOB = 8  # stories whose runs with the release are kept in memory
 
@@ -60,6 +62,29 @@ def choose_names(stories: Stories, pattern: str, sample: int | None) -> Stories:
     names = [name for name in stories if any(fnmatchcase(name, part) for part in pattern.split(","))]
     chosen = set(sorted(names, key=lambda name: hashlib.sha256(name.encode()).digest())[:sample])
     return {name: stories[name] for name in names if name in chosen}
+
+
+# --- same-log ---
+
+def judge_repetition(first: Result, second: Result) -> None:
+    pairs = zip_longest(first.history.lines, second.history.lines, fillvalue=(first.history.ended_at, "", "nothing more"))
+    if differing := next(((one, other) for one, other in pairs if one != other), None):
+        detail = " | ".join(f"{at:.3f} {who}: {text}" for at, who, text in differing)
+        second.violations[SAME_LOG, "the logs differ"] = Violation(differing[0][0], "the logs differ", detail)
+
+
+def play_twice(runner: Runner, stories: Stories) -> Played:
+    firsts: dict[int, Result] = {}
+    names = list(stories)
+    for position, result in runner.run(story for story in stories.values() for _ in range(2)):
+        if (first := firsts.setdefault(position // 2, result)) is not result:
+            judge_repetition(firsts.pop(position // 2), result)
+            result.error = result.error or first.error
+            yield names[position // 2], result
+
+
+def repeat_series(runner: Runner, series: Series) -> Series:
+    return Series(series.stories, partial(play_twice, runner), series.option)
 
 
 # --- same-end ---

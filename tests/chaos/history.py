@@ -47,6 +47,10 @@ class Event(Enum):
     DISK_FULL = auto()
     ROOM_MADE = auto()
     STRANGER_STOPPED = auto()  # another user's process has got SIGTERM
+    START_FAILED = auto()  # once, for a reason that is not the version's
+    VERSION_PUT_BY_HAND = auto()  # a good one, while nothing was wrong with the previous one
+    UPGRADE_INSTALLED_BY_SCRIPT = auto()
+    VOTE_MISSED = auto()  # on a plan of KIRA
     ENDING_BEGAN = auto()
 
 
@@ -126,7 +130,9 @@ class Command:
     status: int | None = None
     output: str = ""
     still_advised: bool = False  # `status` has shown it again right after it failed
+    is_rollback: bool = False  # `line` is the command that `stagger rollback` has said it is
     marks_after: Marks = field(default_factory=dict)
+    placed: list[str] = field(default_factory=list)  # the binaries that have got the content of its --file
 
     def is_a(self, *starts: str) -> bool:
         return any(f"{self.line} ".startswith(f"stagger {start} ") for start in starts)
@@ -178,10 +184,12 @@ class Ailment:
 
 
 @dataclass
-class Shift:
-    """A time in which a spare has run with the validator's key."""
+class Period:
     since: float
-    until: float
+    until: float = FOREVER
+
+    def overlaps(self, since: float, until: float) -> bool:
+        return self.since <= until and since <= self.until
 
 
 @dataclass
@@ -193,14 +201,21 @@ class History:
     sdk: str = ""  # of a story with an agreed height: what the node does at its halt-height
     makes_backups: bool = True
     refuses_backups: bool = False  # the signing state lies in data/ under a name of its own, so nothing is installed
-    has_other_rpcs: bool = False
+    has_other_rpcs: bool = False  # that can be relied on
+    expected_s: float = 300  # agent.expected
     has_little_room: bool = False
     runs_as_root: list[tuple[float, str]] = field(default_factory=list)  # of binaries that the node's user can replace
     group_keep: int = 0  # 0: the host is in no group
     group_tells_versions: bool = False  # only in stories with one request, and an agent that keeps running
     group_sentries: tuple[int, ...] = ()  # the members that count for it
     ailments: list[Ailment] = field(default_factory=list)
-    shifts: list[Shift] = field(default_factory=list)
+    agent_runs: list[Period] = field(default_factory=list)
+    shifts: list[Period] = field(default_factory=list)  # in which a spare has run with the validator's key
+    outages: list[Period] = field(default_factory=list)  # in which the node was cut off or frozen
+    stale_sources: list[Period] = field(default_factory=list)  # in which the only node of chain.others was behind or slow
+    hook_faults: list[Period] = field(default_factory=list)  # in which a hook or the health check has failed or lingered
+    slow_backups: list[Period] = field(default_factory=list)  # in which a backup would take minutes
+    withdrawals: dict[str, float] = field(default_factory=dict)  # when a version's plan was cancelled or replaced
     began_at: float = 0
     ended_at: float = 0
     recovered: bool = False
@@ -233,6 +248,9 @@ class History:
 
     def find_blocks(self, since: float, until: float) -> list[Block]:
         return [block for block in self.blocks if since <= block.at <= until]
+
+    def find_agent_start(self, at: float) -> float:
+        return max((period.since for period in self.agent_runs if period.since <= at), default=0)
 
     def find_run(self, at: float) -> Run | None:
         return next((run for run in self.runs if run.at <= at < run.ended_at), None)

@@ -3,6 +3,8 @@
 If the host has a sentry, all seven validators are other nodes. A sentry counts as signing while it is in sync.
 """
 import asyncio
+import base64
+import hashlib
 import json
 import os
 import re
@@ -53,15 +55,23 @@ CHAINS |= {f"{name}, sentry": replace(chain, first_turn_height=30, options=(*cha
            for name, chain in CHAINS.items()}
 LATE_JAIL = "cosmos, late jail"  # with the window of a real chain
 CHAINS[LATE_JAIL] = replace(CHAINS["cosmos"], options=("--signed-blocks-window", "10000"))
+VOTING = "kira, with time to vote"
+VOTE_OPTIONS = ("--proposal-time", "42s", "--enactment-time", "6s")
+CHAINS[VOTING] = replace(CHAINS["kira"], options=VOTE_OPTIONS)
 
 # For stories with several hosts, whose hosts take the place of the other nodes.
 NETWORK_CHAINS = {f"kira, {count} validators": replace(CHAINS["kira"], validators=count, options=(
-    "--sentries", "3", "--min-validators", str(count * 2 // 3), "--proposal-time", "42s", "--enactment-time", "6s")) for count in (4, 5, 6, 7)}
+    "--sentries", "3", "--min-validators", str(count * 2 // 3), *VOTE_OPTIONS)) for count in (4, 5, 6, 7)}
 CHAINS |= NETWORK_CHAINS
 
 
 def format_url(node: int) -> str:
     return f"http://127.0.0.1:{BASE_PORT + node}"
+
+
+def read_node_id(home: Path) -> str:
+    key = base64.b64decode(json.loads((home / "config/node_key.json").read_text())["priv_key"]["value"])
+    return hashlib.sha256(key[32:]).hexdigest()[:40]
 
 
 async def age_template(chain: Chain) -> None:

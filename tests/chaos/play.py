@@ -157,6 +157,7 @@ def export_files() -> None:
 
 def play_story(story: Story, patience_s: float, keeps_files: bool) -> Outcome:
     clock, recorder, error = Clock(float((TEMPLATE / "time").read_text()), patience_s, NETWORK_GRID_S if is_network(story) else 1), Recorder(), ""
+    clock.set_seed(story.compute_seed())
     if is_network(story):
         recorder.history = NetworkHistory()
     loop = RootLoop(clock) if is_network(story) else ClockLoop(clock)
@@ -172,4 +173,6 @@ def play_story(story: Story, patience_s: float, keeps_files: bool) -> Outcome:
 
 
 def make_template(chain: Chain) -> None:
-    ClockLoop(Clock(1000, 60)).run_until_complete(age_template(chain))
+    clock = Clock(1000, 60)
+    clock.set_seed(1)
+    ClockLoop(clock).run_until_complete(age_template(chain))

@@ -1,12 +1,13 @@
 """Gathers the summaries of a run, tells known violations from new ones, and decides the exit status."""
 import re
+import textwrap
 from collections import Counter
-from collections.abc import Collection
 
 from .expected import Listed
 from .judge import DESIGNED
+from .judge.excuses import EXCUSES
 from .runner import Result
-from .summary import Finding, Summary
+from .summary import Summary
 from .tally import format_comparisons, format_table
 
 REPEATS = 5
@@ -27,29 +28,26 @@ def format_log(result: Result) -> str:
 
 
 class Report:
-    def __init__(self, listed: Listed, ignored: Collection[str] = ()) -> None:
-        """listed: the violations that are expected. ignored: the invariants by which this run does not judge."""
-        self.listed, self.ignored = listed, ignored
+    def __init__(self, listed: Listed) -> None:
+        """listed: the violations that are expected."""
+        self.listed = listed
         self.summaries: dict[str, Summary] = {}
 
     def add(self, summary: Summary) -> None:
         self.summaries[summary.name] = summary
 
-    def list_findings(self, summary: Summary) -> list[Finding]:
-        return [finding for finding in summary.findings if finding.invariant not in self.ignored]
-
     def has_failed(self, summary: Summary) -> bool:
-        return bool(summary.error) or any((summary.name, finding.invariant) not in self.listed for finding in self.list_findings(summary))
+        return bool(summary.error) or any((summary.name, finding.invariant) not in self.listed for finding in summary.findings)
 
     def format_findings(self, summary: Summary) -> list[str]:
         return [f"{summary.name}: {finding.invariant}: {finding.kind}, at {finding.when}"
-                f"{' (expected)' * ((summary.name, finding.invariant) in self.listed)}: {finding.detail}" for finding in self.list_findings(summary)]
+                f"{' (expected)' * ((summary.name, finding.invariant) in self.listed)}: {finding.detail}" for finding in summary.findings]
 
     def group_failures(self, listed: bool) -> Failures:
         """Returns either the violations that are expected, or the others."""
         failures: Failures = {}
         for name in sorted(self.summaries, key=lambda name: (len(name), name)):
-            for finding in self.list_findings(self.summaries[name]):
+            for finding in self.summaries[name].findings:
                 if ((name, finding.invariant) in self.listed) == listed:
                     failures.setdefault((finding.invariant, finding.kind), []).append(name)
         return dict(sorted(failures.items()))
@@ -64,10 +62,10 @@ class Report:
         return {pair for summary in self.summaries.values() for pair in summary.pairs}
 
     def list_obsolete_lines(self) -> list[str]:
-        """Returns the lines of expected.txt whose story was judged by that invariant, and has kept it."""
+        """Returns the lines of expected.txt whose story was played, and has kept that invariant."""
         judged = {name: {finding.invariant for finding in summary.findings} for name, summary in self.summaries.items() if not summary.error}
         return [f"{name} {invariant}" for name, invariant in sorted(self.listed)
-                if name in judged and invariant not in judged[name] and invariant not in self.ignored]
+                if name in judged and invariant not in judged[name]]
 
     def format_unlisted(self) -> str:
         """Returns the lines that expected.txt lacks. Each comment is only the kind of violation, which a person has to rewrite."""
@@ -82,6 +80,14 @@ class Report:
         story_s, processor_s = sum(summary.story_s for summary in summaries), sum(summary.processor_s for summary in summaries)
         return (f"{format_table(reached)}\n\n{format_comparisons(sum(reached.values(), Counter()))}{count} stories; on average {story_s / count / 60:.0f} minutes of a story in "
                 f"{processor_s / count:.1f} s of processor time; {sum(summary.lag_s > 0 for summary in summaries)} with lag")
+
+    def format_excuses(self) -> str:
+        """Returns in how many stories each excuse has forgiven something."""
+        counts = Counter(name for summary in self.summaries.values() for name in summary.excuses)
+        rows = [f"{count:7}  {name:24}{EXCUSES[name].reason}" for name, count in sorted(counts.items(), key=lambda pair: (-pair[1], pair[0]))]
+        unused = textwrap.fill(", ".join(name for name in EXCUSES if name not in counts) or "none", 140, initial_indent="never applied: ",
+                               subsequent_indent="    ", break_on_hyphens=False)
+        return "\n".join([f"stories  {'excuse':24}reason", *rows, unused])
 
     def format_verdict(self) -> str:
         verdict = f"violated: {', '.join(self.list_violated(listed=False)) or 'nothing'}"

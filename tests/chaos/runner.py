@@ -2,6 +2,7 @@
 import copy
 import hashlib
 import os
+import re
 import select
 import shutil
 import subprocess
@@ -16,7 +17,7 @@ from pathlib import Path
 from . import network
 from .history import History
 from .host.agent import STAGGER
-from .judge import INVARIANTS, Violation, judge
+from .judge import Violation, judge
 from .machine import clock, puppets
 from .machine.sandbox import Failure, Sandbox
 from .networks.history import NetworkHistory
@@ -28,8 +29,9 @@ from .tally import count_reached
 SOURCE = Path(__file__).resolve().parents[2]
 PATIENCE_S = 10  # in real time, for a process that computes; then the story's clock moves on without it
 MORE_PATIENCE_S = 120
-TRIES_MAX = 10  # for a violation that depends on the order of processes
 STORY_LIMIT_S = 900
+READ_COUNTER = bytes.fromhex("0f31 48c1e220 89c0")  # rdtsc; shl $32, %rdx; mov %eax, %eax
+READ_ZERO = bytes.fromhex("31d2 48c1e220 31c0")  # xor %edx, %edx; shl $32, %rdx; xor %eax, %eax
 
 
 @dataclass
@@ -39,6 +41,7 @@ class Result:
     violations: dict[tuple[str, str], Violation] = field(default_factory=dict)
     reached: Counter[str] = field(default_factory=Counter)
     pairs: set[str] = field(default_factory=set)  # of what was in progress and what happened at the same time
+    excuses: set[str] = field(default_factory=set)
     error: str = ""  # of the harness
     lag_s: float = 0
     processor_s: float = 0
@@ -50,11 +53,13 @@ class Result:
 
 def play_and_judge(story: Story, patience_s: float, keeps_files: bool) -> Result:
     outcome = play_story(story, patience_s, keeps_files)
-    result = Result(story, outcome.history, error=outcome.error, lag_s=outcome.lag_s, processor_s=outcome.processor_s)
-    if outcome.error:
+    error = outcome.error or ("a process has computed for so long that the clock has moved without it" if outcome.lag_s else "")
+    result = Result(story, outcome.history, error=error, lag_s=outcome.lag_s, processor_s=outcome.processor_s)
+    if error:
         return result
     history, hosts = outcome.history, result.list_histories()
-    result.violations = judge_network(history) if isinstance(history, NetworkHistory) else judge(history)
+    verdict = judge_network(history) if isinstance(history, NetworkHistory) else judge(history)
+    result.violations, result.excuses = verdict.violations, verdict.excuses
     result.reached = sum(map(count_reached, hosts), Counter())
     result.reached["stories"], result.pairs = 1, {pair for host in hosts for pair in host.pairs}
     return result
@@ -74,6 +79,17 @@ def build_released(build: Path, commit: str) -> Path:
     return folder / "build/stagger"
 
 
+def copy_steady_zeromq(scratch: Path) -> dict[str, Path]:
+    """Returns a copy of libzmq that does not read the processor's cycle counter, by the path of the original. ZeroMQ skips a look at the
+    clock or at its commands while few cycles have passed, which no seed decides. A counter of zero means to it that there is none."""
+    listed = subprocess.run(["/sbin/ldconfig", "-p"], stdout=subprocess.PIPE, text=True, check=False).stdout
+    if not (found := re.search(r"libzmq\.so\.5 .*x86-64.* => (\S+)", listed)):
+        return {}
+    library = Path(found[1]).resolve()
+    (scratch / library.name).write_bytes(library.read_bytes().replace(READ_COUNTER, READ_ZERO))
+    return {str(library): scratch / library.name}
+
+
 class Runner:
     def __init__(self, build: Path, program: Path, devnet: Path, jobs: int, scratch: Path, keep: Path | None = None) -> None:
         """The programs are copied into `scratch`, so that a build can continue while the stories run. The hosts' files are copied into `keep`."""
@@ -83,7 +99,7 @@ class Runner:
                    clock.PRELOAD: build / "tests/libchaos_preload.so", str(puppets.PUPPET): build / "tests/chaos_puppet"}
         self.files = {inside: Path(shutil.copy(source, scratch / Path(inside).name)) for inside, source in sources.items()}
         devnet_sources = sorted(file for folder in ("sim/devnet", "sim/model") for file in (SOURCE / folder).rglob("*.*"))
-        self.until: str | None = None
+        self.files |= copy_steady_zeromq(scratch)
         self.devnet_digest = hashlib.sha256(b"".join(file.read_bytes() for file in devnet_sources)).hexdigest()
 
     def replace_program(self, program: Path) -> "Runner":
@@ -115,9 +131,7 @@ class Runner:
         return Sandbox(partial(play_and_judge, story, patience_s, self.keep is not None), files, processor, self.keep)
 
     def run(self, stories: Iterable[Story]) -> Iterator[tuple[int, Result]]:
-        """Yields the position and the result of each story as it ends. A story is repeated if lag can have caused a violation, and until it
-        violates the invariant `self.until`."""
-        tries: Counter[int] = Counter()
+        """Yields the position and the result of each story as it ends. Lag makes a run void, and it is played again with more patience."""
         waiting = [(position, story, PATIENCE_S) for position, story in enumerate(stories)][::-1]
         running: dict[int, tuple[Sandbox, float, tuple[int, Story, int]]] = {}
         try:
@@ -133,12 +147,8 @@ class Runner:
                         continue
                     del running[slot]
                     result = collect_result(sandbox, story)
-                    tries[position] += 1
-                    if patience_s == PATIENCE_S and may_be_lag(result):
+                    if patience_s == PATIENCE_S and result.lag_s > 0:
                         waiting.append((position, story, MORE_PATIENCE_S))
-                    elif self.until and tries[position] < TRIES_MAX and not result.error and all(name != self.until for name, _ in result.violations):
-                        print(f"{self.until} has held in try {tries[position]} of {TRIES_MAX}", flush=True)
-                        waiting.append((position, story, patience_s))
                     else:
                         yield position, result
         finally:
@@ -150,7 +160,3 @@ class Runner:
 def collect_result(sandbox: Sandbox, story: Story) -> Result:
     result = sandbox.collect()
     return result if isinstance(result, Result) else Result(story, error=result.text if isinstance(result, Failure) else "no result")
-
-
-def may_be_lag(result: Result) -> bool:
-    return result.lag_s > 0 and (bool(result.error) or any(INVARIANTS[name].depends_on_speed for name, _ in result.violations))

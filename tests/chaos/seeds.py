@@ -6,17 +6,20 @@ from .networks.story import (
     draw_missed_vote_story,
     draw_mixed_return_story,
     draw_network_story,
+    draw_network_with_stale_facts,
     draw_overtaken_plan_story,
     draw_volume_binary_story,
 )
 from .pair_stories import draw_pair_story
-from .story import SUBJECTS, Story, draw_general_story, draw_story
+from .story import SUBJECTS, Story, draw_general_story, draw_mishap_story, draw_story
 
 PAIR_SEEDS = range(3001, 3301)
 FIXED_NETWORKS = {3407: draw_missed_vote_story, 3408: draw_missed_vote_story, 3409: draw_mixed_return_story, 3410: draw_overtaken_plan_story,
                   3413: draw_volume_binary_story}
 NETWORK_SEEDS = range(FIRST_SEED, 100000)
 ANY_SUBJECT_SEEDS = range(1000001, 2000001)
+MISHAP_SEEDS = (range(3501, 3701), range(2000001, 3000001))
+STALE_NETWORK_SEEDS = range(100001, 200001)
 DRAWN_STORIES_MIN = 40  # a subject with fewer seeds has fixed stories
 
 
@@ -32,6 +35,10 @@ def draw_any_story(seed: int) -> Story:
         return FIXED_NETWORKS[seed](seed)
     if seed in ANY_SUBJECT_SEEDS:
         return draw_story_of_any_subject(seed)
+    if any(seed in seeds for seeds in MISHAP_SEEDS):
+        return draw_mishap_story(seed)
+    if seed in STALE_NETWORK_SEEDS:
+        return draw_network_with_stale_facts(seed)
     if seed in NETWORK_SEEDS:
         return draw_network_story(seed)
     return draw_pair_story(seed) if seed in PAIR_SEEDS else draw_story(seed)

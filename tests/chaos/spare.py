@@ -1,30 +1,30 @@
 """A spare with the validator's key takes over while the host's node is down. It is a devnet node with a separate home and port.
 
-The devnet runs one node for each validator. So the operator stops the spare when the host's node starts, and the judge is left to say
-whether that start was stagger's fault (judge/spare.py).
+After a crash or in a maintenance the operator stops the spare when the host's node starts, and the judge is left to say whether that start was
+stagger's fault (judge/key.py). After an outage or a freeze he does not notice that the node is back, and both run.
 """
 import asyncio
-import shutil
 import signal
 from pathlib import Path
 
-from .history import FOREVER, Event, Shift
+from .history import FOREVER, Event, Period
 from .host.host import Host, wait_until
+from .host.outages import OUTAGES
+from .host.source import copy_home, write_peers
 from .machine.clock import now
-from .network import BASE_PORT, DEVNET, FOLDER
+from .network import DEVNET, FOLDER
 
 HOME = Path("/run/spare")
-PORT = BASE_PORT + 30
+NUMBER = 30
+NOTICE_S = 30  # until the operator has seen an outage
 AWAY_S = 120
 
 
 def prepare_home(host: Host) -> None:
     """MOVE.md: the spare gets the key and the latest signing state."""
-    shutil.rmtree(HOME, ignore_errors=True)
-    for folder in ("config", "data"):
-        shutil.copytree(host.network.own_home / folder, HOME / folder)
-    settings = HOME / "config/config.toml"
-    settings.write_text(settings.read_text().replace(f":{BASE_PORT}", f":{PORT}"))
+    copy_home(host.network.own_number, HOME, NUMBER)
+    if host.drawn["link"] == "can fail":
+        write_peers(HOME, "all")
     host.user.give_tree(HOME)
 
 
@@ -34,15 +34,15 @@ def is_taken_back(host: Host, since: float) -> bool:
     return bool(released) or any(node.is_serving for node in host.nodes.list_running())
 
 
-async def sign_for(host: Host, seconds: float) -> None:
+async def sign_for(host: Host, seconds: float, yields: bool = True) -> None:
     network = host.network
-    shift = Shift(now(), FOREVER)
+    shift = Period(now(), FOREVER)
     host.history.shifts.append(shift)
     host.recorder.log("spare", "starts")
     words = [DEVNET, "devnet", "program-main", str(FOLDER), network.software, "start", "--home", str(HOME)]
     process = host.processes.spawn(host.user.launch(words), network.node_log)
     try:
-        await wait_until(lambda: any(node.is_serving for node in host.nodes.list_running()), seconds)
+        await wait_until(lambda: yields and any(node.is_serving for node in host.nodes.list_running()), seconds)
     finally:
         process.send(signal.SIGKILL)
         shift.until = now()
@@ -73,3 +73,15 @@ async def let_spare_sign(host: Host, cause: str, seconds: float, restarts: bool)
         await asyncio.sleep(AWAY_S)
         if not is_taken_back(host, began_at):
             await sign_for(host, seconds)
+
+
+async def fail_over(host: Host, outage: str, seconds: float, overlap_s: float) -> None:
+    """The outage lasts so many seconds, and the spare keeps signing for a while after it."""
+    if any(shift.until == FOREVER for shift in host.history.shifts) or not any(node.is_serving for node in host.nodes.list_running()):
+        return
+
+    async def take_over() -> None:
+        await asyncio.sleep(NOTICE_S)
+        prepare_home(host)
+        await sign_for(host, seconds - NOTICE_S + overlap_s, yields=False)
+    await asyncio.gather(OUTAGES[outage](host, seconds), take_over())

@@ -9,19 +9,23 @@ from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from . import mishaps
 from .ending import follow_advice, repair_by_hand
 from .history import FOREVER, Actor, Event, Version
 from .host.agent import CONFIG
 from .host.driver_process import TREE
 from .host.full_disk import fill_disk_for
+from .host.hooks import HEALTH, HOOKS
 from .host.host import Host, wait_until
 from .host.node import APP_SETTINGS, Panic
+from .host.outages import OUTAGES
 from .machine.processes import Output, send_signal
 from .moments import kill_agent_at
-from .network import UPGRADE_NAME
+from .network import UPGRADE_NAME, VOTING
 from .skip import follow_skip
-from .spare import let_spare_sign
+from .spare import fail_over, let_spare_sign
 from .undo import TASKS, compare_dry_runs, roll_back
+from .votes import withdraw_plan
 
 Drawn = dict[str, Any]
 COMMANDS = ("reboot", "reboot --expected 1m", "reboot --expected 1m --wait", "reboot --end-maintenance", "reboot --cancel", "cancel", "cancel",
@@ -216,19 +220,9 @@ async def halt_chain(host: Host, seconds: float) -> None:
     await host.network.halt(seconds)
 
 
-def offer_version(host: Host, version: Version) -> str:
-    """Returns the option that gives a version to `upgrade prepare`; "" where the operator's script finds it by its name."""
-    if host.history.driver == "docker":
-        return f"--image {host.stage_image(version)}"
-    if host.driver.agent_runs_node:
-        return f"--file {host.download(version)}"
-    host.stage(version)
-    return ""
-
-
 async def prepare_upgrade(host: Host, version: Version) -> bool:
     """Returns whether the version is where the agent needs it."""
-    if not (option := offer_version(host, version)):
+    if not (option := host.offer(version)):
         return version.name == UPGRADE_NAME
     return (await host.type(f"stagger upgrade prepare --name {UPGRADE_NAME} {option}")).status == 0
 
@@ -313,7 +307,7 @@ async def agree_on_height(host: Host, version: Drawn, blocks: int, prepared: boo
             return
         host.network.upgrade_height, host.network.upgrade_halt_s = host.network.height + blocks, halt_s
         host.recorder.note(Event.UPGRADE_PLANNED, f"for block {host.network.upgrade_height}, without a plan on the chain")
-        option = offer_version(host, host.create_version(version, for_upgrade=True)) if prepared else ""
+        option = host.offer(host.create_version(version, for_upgrade=True)) if prepared else ""
         await insist(host, f"stagger upgrade prepare --name {UPGRADE_NAME} --height {host.network.upgrade_height} {option}".strip())
 
 
@@ -349,6 +343,7 @@ class StepKind:
 
 SELDOM = (False, False, False, False, True)
 WORK_CHOICES: dict[str, Sequence[Any]] = {"work": (*WORK, "snapshot", "restore a backup"), "choice": range(12)}
+OCCASIONS = ("a patch", "reboot --now", "reboot --expected 1m", "nothing")
 STEPS = {
     "install": StepKind(install_version, 30, {"options": ("--expected 1m", "--expected 1m --wait", "--expected 2m", "", "--wait",
                                                           "--expected 1m --wait", "--expected 1m", "--expected 1m --no-budget"),
@@ -389,4 +384,18 @@ STEPS = {
     "end the node without the agent": StepKind(end_node_without_agent, 0, {"panics": (True, False)}, is_awaited=True),
     "replace a failed version by hand": StepKind(replace_failed_version, 0, is_awaited=True),
     "do nothing": StepKind(let_time_pass, 0),
+    "afflict the source": StepKind(mishaps.afflict_source, 0, {"ailment": ("is stuck", "is stuck", "lags", "is slow"), "seconds": (200, 600)}),
+    "suffer an outage": StepKind(mishaps.suffer_outage, 0, {"outage": tuple(OUTAGES), "seconds": (240, 40, 400)}),
+    "fail over": StepKind(fail_over, 0, {"outage": tuple(OUTAGES), "seconds": (120, 240), "overlap_s": (150, 30)}),
+    "spoil a hook": StepKind(mishaps.spoil_hook, 0, {"hook": (*HOOKS, HEALTH), "way": ("fails", "lingers"), "seconds": (5, 100, 240), "by": OCCASIONS}),
+    "fail a start": StepKind(mishaps.fail_next_start, 0, {"by": OCCASIONS}),
+    "slow down the stop": StepKind(mishaps.slow_down_stop, 0, {"seconds": (120, 240), "by": OCCASIONS}),
+    "slow down the backups": StepKind(mishaps.slow_down_backups, 0, {"seconds": (120, 240), "by": ("a patch", "nothing")}),
+    "put a version by hand": StepKind(mishaps.put_version_by_hand, 0, {"way": ("switch", "copy"), "then": ("nothing", "roll back")}),
+    "offer a broken file": StepKind(mishaps.offer_broken_file, 0, {"damage": ("cut short", "a web page"), "name": ("new", "installed"),
+                                                                   "command": ("upgrade prepare --name", "reboot --to")}),
+    "overrule the upgrade": StepKind(mishaps.overrule_upgrade, 0, {"way": ("a maintenance", "an earlier version"), "seconds": (180, 300)},
+                                     chains=("dcl", "cosmos")),
+    "withdraw a plan": StepKind(withdraw_plan, 0, {"way": ("cancelled", "fixed", "renamed"), "holds": (True, True, False), "seconds": (300, 10)},
+                                chains=(VOTING,)),
 }

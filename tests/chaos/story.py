@@ -1,4 +1,5 @@
 """Draws a story from a seed: a host, and steps that happen to it. All dimensions are drawn independently of each other."""
+import hashlib
 import json
 import random
 from collections.abc import Callable
@@ -35,6 +36,9 @@ HOST_DIMENSIONS: dict[str, dict[str, int]] = {
     "stranger": {"no": 1},
     "container": {"plain": 1},
     "power_cut": {"keeps writes": 1},
+    # Only the stories of mishaps have the second value.
+    "link": {"steady": 1, "can fail": 0},
+    "hooks": {"none": 1, "all": 0},
 }
 # The weights of seeds above 2600. Lower seeds keep their stories, since suites and broken variants name them.
 FURTHER_DIMENSIONS = HOST_DIMENSIONS | {
@@ -73,6 +77,13 @@ GROUP_WAITS = (0, 5, 30, 60, 120, 200, 280, 420)
 # What happens while a spare signs, with its weight.
 SPARE_STEPS = {"type": 6, "type what status shows": 3, "restart the node now": 2, "install": 2, "kill the agent": 3, "restart the agent": 2,
                "crash the host": 3, "halt the chain": 1}
+# Each story of mishaps takes one of these groups of steps, and mixes it with the usual ones.
+MISHAPS = ({"fail over": 5, "suffer an outage": 2, "afflict the source": 2, "let a spare sign": 1},
+           {"suffer an outage": 4, "afflict the source": 4, "halt the chain": 1},
+           {"spoil a hook": 4, "fail a start": 4, "slow down the stop": 1, "slow down the backups": 1},
+           {"put a version by hand": 3, "offer a broken file": 3, "roll back": 1},
+           {"withdraw a plan": 1},
+           {"overrule the upgrade": 1})
 HOUR_S = 3600
 MIGRATION_S = 600
 
@@ -87,6 +98,10 @@ class Story:
 
     def to_json(self) -> str:
         return json.dumps({"host": self.host, "steps": self.steps})
+
+    def compute_seed(self) -> int:
+        """Returns the number from which the order of processes and their random bytes are drawn. So the story alone is enough to repeat a run."""
+        return int.from_bytes(hashlib.sha256(self.to_json().encode()).digest()[:8], "big") | 1
 
     def describe(self) -> str:
         lines = ["host: " + (", ".join(f"{name} {value}" for name, value in self.host.items()) or "plain")]
@@ -279,6 +294,26 @@ def draw_failed_rollback_story(seed: int) -> Story:
     patch = {"do": "insist on a version", "after": "time", "wait": 0, "version": {"behaviour": "exits late", "seconds": 80, "converts_data": True}}
     return Story({"chain": "dcl", "driver": ("docker", "process")[seed % 2], "backups": "off"},
                  [patch, {"do": "replace a failed version by hand", "after": "start", "wait": 360}])
+
+
+def draw_mishap_story(seed: int) -> Story:
+    """Draws a history for the host, then one or two mishaps, and up to two of the usual steps among them."""
+    chance, mishaps = random.Random(f"{seed} mishap"), MISHAPS[seed % len(MISHAPS)]
+    host = draw_general_story(seed).host | {"link": "can fail", "hooks": "all" if "spoil a hook" in mishaps else chance.choice(("none", "all"))}
+    if "afflict the source" in mishaps:
+        host["others"] = chance.choice(("one that ails", "one that ails", "no"))
+    if chains := STEPS[next(iter(mishaps))].chains:
+        host["chain"] = chance.choice(chains)
+    chain = Story(host, []).complete_host()["chain"]
+    steps = [draw_step(chance, chain, False, mishaps) | {"after": "time", "wait": chance.choice((0, 60, 200))} for _ in range(chance.choice((1, 2)))]
+    for _ in range(chance.choice((0, 0, 1, 2))):
+        steps.insert(chance.randint(0, len(steps)), draw_step(chance, chain, False))
+    if "overrule the upgrade" in mishaps:
+        steps.insert(0, draw_step(chance, chain, True, {"upgrade the chain": 1}) | {"blocks": 15})
+    elif "put a version by hand" in mishaps and chance.random() < 0.8:
+        steps[0] |= {"after": "start", "wait": chance.choice((60, 420, 420))}
+        steps.insert(0, {"do": "insist on a version", "after": "time", "wait": 0, "version": {"behaviour": "good"}})
+    return Story(host, steps)
 
 
 # Seeds whose stories concentrate on one subject. All others get a general story.

@@ -4,7 +4,7 @@ from dataclasses import asdict, dataclass, field
 
 from .runner import Result
 
-DETAIL_MAX = 200
+DETAIL_MAX = 400
 
 
 @dataclass(frozen=True)
@@ -27,6 +27,7 @@ class Summary:
     lag_s: float = 0
     processor_s: float = 0
     story_s: float = 0
+    excuses: list[str] = field(default_factory=list)
 
     def to_json(self) -> str:
         return json.dumps(asdict(self), default=sorted)
@@ -42,4 +43,4 @@ def summarize_result(name: str, result: Result) -> Summary:
     findings = [Finding(invariant, kind, history.format_time(violation.at), violation.detail[:DETAIL_MAX])
                 for (invariant, kind), violation in result.violations.items()]
     return Summary(name, history.driver, history.chain, findings, dict(result.reached), result.pairs, result.error, result.lag_s,
-                   result.processor_s, history.ended_at - history.began_at)
+                   result.processor_s, history.ended_at - history.began_at, sorted(result.excuses))

@@ -34,10 +34,10 @@ class Player:
             violations = {(invariant, "it is broken"): Violation(75, "it is broken", "x" * 9000) for invariant in self.faults.get(int(name), ())}
             history = History(driver="docker", chain="dcl", ended_at=600, lines=[(0, "agent", "y" * 9000)])
             yield name, Result(story, history, violations, Counter(stories=1, turns=2), {f"pair {int(name) % 3}"},
-                               error="no devnet" * (int(name) in self.errors))
+                               {"no-room"} if int(name) % 2 else set(), error="no devnet" * (int(name) in self.errors))
 
-    def run(self, seeds, ledger=None, listed=(), ignored=(), progress=None):
-        report = Report(set(listed), ignored)
+    def run(self, seeds, ledger=None, listed=(), progress=None):
+        report = Report(set(listed))
         series = Series({str(seed): Story({}, []) for seed in seeds}, self.play)
         play_campaign([series], report, progress or Progress(io.StringIO()), ledger, lambda summary, result: None)
         return report
@@ -64,15 +64,21 @@ class TestExpected:
     def test_a_line_excuses_no_other_seed_or_invariant(self, faults):
         assert Player(faults).run([1, 2], listed=[("2", "whole")]).decide_status(None) == 1
 
-    def test_a_line_is_obsolete_only_if_its_story_was_judged_by_that_invariant(self):
-        listed = [("1", "whole"), ("1", "recovers"), ("2", "whole"), ("3", "whole")]
-        assert Player(errors=[2]).run([1, 2], listed=listed, ignored=["recovers"]).list_obsolete_lines() == ["1 whole"]
+    def test_a_line_is_obsolete_only_if_its_story_was_played(self):
+        listed = [("1", "whole"), ("2", "whole"), ("3", "whole")]
+        assert Player(errors=[2]).run([1, 2], listed=listed).list_obsolete_lines() == ["1 whole"]
 
     def test_the_printed_lines_make_the_run_pass(self):
         player = Player({1: ["whole"], 2: ["whole", "held-down"], 3: ["whole"]})
         added = parse_expected(player.run([1, 2, 3], listed=[("3", "whole")]).format_unlisted(), RULES)
         assert added == {("1", "whole"), ("2", "whole"), ("2", "held-down")}
         assert player.run([1, 2], listed=added).decide_status(None) == 0
+
+
+def test_the_report_counts_the_stories_of_each_excuse():
+    used, unused = Player().run([1, 2, 3]).format_excuses().split("never applied: ")
+    assert [line.split()[:2] for line in used.splitlines()[1:]] == [["2", "no-room"]]
+    assert "no-home" in unused and "no-room" not in unused
 
 
 class TestOptions:

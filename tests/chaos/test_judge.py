@@ -1,5 +1,7 @@
 """Gives the judge small histories. Each rule must find its fault, and accept the same history with a fair excuse."""
+import re
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
@@ -13,11 +15,13 @@ from tests.chaos.history import (
     Inventory,
     Loss,
     Mark,
+    Period,
     Run,
     Status,
     Version,
 )
 from tests.chaos.judge import INVARIANTS, judge
+from tests.chaos.judge.excuses import EXCUSES, hide_agents_words
 from tests.chaos.network import BLOCK_S, UPGRADE_NAME
 
 END_S = 1800
@@ -48,7 +52,7 @@ def type_command(history, at, line, status=0, ended_at=None, output=""):
 
 
 def list_kinds(history, invariant):
-    return sorted({violation.kind for violation in INVARIANTS[invariant].check(history)})
+    return sorted({violation.kind for violation in INVARIANTS[invariant](history) if not violation.excuses})
 
 
 @pytest.fixture
@@ -57,22 +61,40 @@ def history():
     calm = History(driver="process", chain="dcl", recovered=True, ended_at=END_S, versions={one.name: one for one in (OLD, PATCH, NEW)})
     calm.blocks = [Block(at, at // BLOCK_S, True, True) for at in range(0, END_S, BLOCK_S)]
     calm.statuses = [Status(at, 0, AT_REST, {name: name for name in calm.versions}) for at in range(15, END_S, 15)]
+    calm.agent_runs = [Period(0)]
     start_node(calm, 0, OLD, by=Actor.OPERATOR)
     return calm
 
 
 def test_calm_history_violates_nothing(history):
-    assert judge(history) == {}
+    verdict = judge(history)
+    assert (verdict.violations, verdict.excuses) == ({}, set())
 
 
-@pytest.mark.parametrize(("answer", "is_fair"), [
-    ({}, False),
-    ({"errand": "reboot", "state": "WAITING"}, False),
-    ({"errand": "maintenance", "state": "OFFLINE", "expected_ms": 180_000}, False),
-    ({"errand": "maintenance", "state": "OFFLINE", "expected_ms": 1_800_000}, True),
-    ({"concerns": [{"level": "warning"}]}, False),
-    ({"concerns": [{"level": "critical"}]}, True)])
-def test_silence_needs_an_alarm_or_an_excuse_with_a_deadline(history, answer, is_fair):
+def test_an_excuse_sees_nothing_that_the_agent_has_said(history):
+    type_command(history, 600, "reboot", output="all is well")
+    history.lines, history.pages = [(600, "agent", "all is well")], [(600, "all is well")]
+    change_statuses(history, 600, headline="all is well")
+    assert "all is well" not in repr(hide_agents_words(history))
+
+
+def test_the_table_has_the_excuses_that_the_judges_name():
+    folder = Path(__file__).parent
+    texts = [file.read_text() for file in (*folder.glob("judge/*.py"), *folder.glob("networks/judge*.py")) if file.name != "excuses.py"]
+    calls = [call for text in texts for call in re.findall(r'(?:\bexcuse(?:_return)?\(|_EXCUSES = \()(?:[^()]|\([^()]*\)|\(\(\)[^()]*\([^()]*\)\))*', text)]
+    assert {name for call in calls for name in re.findall(r'"([a-z-]+)"', call)} == set(EXCUSES)
+
+
+@pytest.mark.parametrize(("line", "answer", "is_fair"), [
+    ("", {}, False),
+    ("", {"errand": "maintenance", "state": "OFFLINE", "expected_ms": 1_800_000}, False),
+    ("reboot", {"errand": "reboot", "state": "WAITING"}, False),
+    ("pause --expected 3m", {}, False),
+    ("pause --expected 30m", {}, True),
+    ("", {"concerns": [{"level": "warning"}]}, False),
+    ("", {"concerns": [{"level": "critical"}]}, True)])
+def test_silence_needs_an_alarm_or_an_excuse_with_a_deadline(history, line, answer, is_fair):
+    type_command(history, 600, line)
     change_blocks(history, 600, signed=False)
     change_statuses(history, 600, **answer)
     assert list_kinds(history, "ok-is-recent") == ([] if is_fair else ["not critical while the node has missed two minutes of blocks"])
@@ -91,15 +113,15 @@ def test_silent_node_can_be_restarted_outside_of_a_maintenance(history, status, 
     assert list_kinds(history, "can-restart") == []
     change_blocks(history, 600, signed=False)
     assert list_kinds(history, "can-restart") == [kind]
-    change_statuses(history, 600, errand="maintenance")
+    type_command(history, 600, "pause --reason work")
     assert list_kinds(history, "can-restart") == []
 
 
 def test_stopped_node_is_started_again(history):
     history.runs[0].asked_to_stop_at = history.runs[0].ended_at = 600
-    assert list_kinds(history, "can-restart") == ["stopped the node, and does not start it though nothing forbids that"]
+    assert list_kinds(history, "converges") == ["stopped the node, and does not start it though nothing forbids that"]
     start_node(history, 620, OLD)
-    assert list_kinds(history, "can-restart") == []
+    assert list_kinds(history, "converges") == []
 
 
 @pytest.mark.parametrize(("version", "at", "option", "is_fair"), [
@@ -147,7 +169,7 @@ def test_request_does_not_vanish(history, line, end, kind):
 def test_request_waits_only_for_a_reason(history):
     change_statuses(history, 600, errand="reboot", state="WAITING")
     assert list_kinds(history, "requests-end") == ["a request neither ends nor waits for anything"]
-    change_statuses(history, 600, held=True)
+    type_command(history, 600, "hold")
     assert list_kinds(history, "requests-end") == []
 
 
@@ -164,7 +186,7 @@ def test_signing_state_stays_above_what_the_agent_has_watched(history):
     history.inventories = [Inventory(300, True, True, 1, [], [], (50, 0, 3))]
     start_node(history, 900, OLD, signed=40)
     assert list_kinds(history, "state-rises") == ["lowered the signing state"]
-    history.statuses = [status for status in history.statuses if not 290 < status.at < 900]
+    history.agent_runs = [Period(0, 290), Period(900)]
     assert list_kinds(history, "state-rises") == []
 
 
@@ -174,3 +196,70 @@ def test_installed_version_survives_a_power_cut(history):
     assert list_kinds(history, "whole") == []
     history.losses = [Loss(600, path, PATCH.name)]
     assert list_kinds(history, "whole") == ["installed a version whose files were not synced"]
+
+
+ALARM = [{"level": "critical", "text": "its key signs elsewhere"}]
+
+
+@pytest.mark.parametrize(("ended_at", "kinds"), [(FOREVER, ["the node keeps running next to a spare"]), (730, [])])
+def test_node_ends_when_it_returns_next_to_a_spare(history, ended_at, kinds):
+    history.outages, history.shifts = [Period(600, 700)], [Period(630, 900)]
+    history.runs[0].ended_at = ended_at
+    assert list_kinds(history, "key-watched") == kinds
+
+
+@pytest.mark.parametrize(("line", "is_fair"), [("reboot", False), ("unpause", True)])
+def test_only_unpause_releases_the_key(history, line, is_fair):
+    change_statuses(history, 600, concerns=ALARM)
+    change_statuses(history, 900, concerns=[])
+    type_command(history, 890, line)
+    start_node(history, 900, OLD)
+    assert list_kinds(history, "key-watched") == ([] if is_fair else ["started the node after its key had signed elsewhere, without `unpause`"])
+
+
+def test_alarm_about_the_key_needs_a_spare(history):
+    change_statuses(history, 600, concerns=ALARM)
+    assert list_kinds(history, "own-is-own") == ["takes its own signatures for those of a different host"]
+    history.shifts = [Period(500, 550)]
+    assert list_kinds(history, "own-is-own") == []
+
+
+def test_source_that_is_behind_excuses_no_silence(history):
+    history.stale_sources = [Period(600)]
+    change_blocks(history, 600, signed=False)
+    assert list_kinds(history, "fresh-evidence") == ["not critical while its only witnesses are behind"]
+    change_statuses(history, 700, concerns=[{"level": "critical"}])
+    assert list_kinds(history, "fresh-evidence") == []
+
+
+@pytest.mark.parametrize(("version", "is_typed", "kind"), [
+    (PATCH, True, ""), (OLD, True, "`rollback` passes over a version that the operator had installed"),
+    (PATCH, False, "has undone a version that the operator had installed")])
+def test_rollback_sees_what_the_operator_has_installed(history, version, is_typed, kind):
+    start_node(history, 10, PATCH)
+    history.events = [(600, Event.VERSION_PUT_BY_HAND)]
+    start_node(history, 600, Version("v1.5.2", 2, "1.5.2"), by=Actor.OPERATOR)
+    history.commands = [Command(800, f"stagger reboot --to {version.name}", version.name, status=0, is_rollback=True)] * is_typed
+    start_node(history, 900, version)
+    assert list_kinds(history, "version-is-content") == [kind] * bool(kind)
+
+
+@pytest.mark.parametrize(("status", "kinds"), [(0, []), (1, ["a command that has failed has placed its file"])])
+def test_failed_command_places_nothing(history, status, kinds):
+    history.commands = [Command(600, "stagger reboot --to v2 --file /root/simd", status=status, placed=["upgrades/v2/bin/simd"])]
+    assert list_kinds(history, "placed-whole") == kinds
+
+
+@pytest.mark.parametrize(("withdrawn_at", "kinds"), [(600, ["installed the version of a plan that was withdrawn"]), (895, [])])
+def test_request_ends_with_its_plan_unless_it_has_begun(history, withdrawn_at, kinds):
+    history.withdrawals = {PATCH.name: withdrawn_at}
+    start_node(history, 900, PATCH)
+    assert list_kinds(history, "plan-owns-request") == kinds
+
+
+@pytest.mark.parametrize(("works", "kinds"), [(False, ["`pause --force` is refused after an upgrade has failed"]), (True, [])])
+def test_failed_upgrade_can_be_overruled(history, works, kinds):
+    start_node(history, 600, replace(NEW, works=works))
+    change_blocks(history, 600, signed=False)
+    type_command(history, 900, "pause --force --reason rescue", status=2)
+    assert list_kinds(history, "can-overrule") == kinds

@@ -12,6 +12,7 @@ from tests.chaos.history import (
     Event,
     History,
     Mark,
+    Period,
     Run,
     Status,
     Version,
@@ -37,7 +38,7 @@ from tests.chaos.pair_table import (
     measure_share,
 )
 from tests.chaos.pairs import IN_PROGRESS, format_pair, name_happening
-from tests.chaos.seeds import PAIR_SEEDS, draw_any_story
+from tests.chaos.seeds import MISHAP_SEEDS, PAIR_SEEDS, draw_any_story
 from tests.chaos.steps import STEPS
 
 OLD, NEW = Version("v0.4.13", 1300, "v0.4.13"), Version("v0.4.14", 1401, "v0.4.14")
@@ -65,7 +66,7 @@ def forked():
     history.chains = {FIRST_CHAIN: ChainRecord(OLD_GENESIS, 50, HALT_S), NEW_CHAIN: ChainRecord(NEW_GENESIS, 80, END_S)}
     history.upgrades = [Upgrade("fork", NEW.software, "good", 1, 0, HALT_S, FIRST_CHAIN, True, HALT_S, 50, frozenset("0123"), FINAL_S, [NEW_CHAIN], True)]
     for number in range(5):
-        own = History(versions={OLD.name: OLD, NEW.name: NEW}, blocks=[Block(END_S - 1, 80, True, True)], recovered=True)
+        own = History(versions={OLD.name: OLD, NEW.name: NEW}, blocks=[Block(END_S - 1, 80, True, True)], recovered=True, agent_runs=[Period(0)])
         history.hosts.append(host := HostRecord(number, str(number), number < 4, False, own, verdicts={NEW.software: "pass"}))
         add_start(host, 1, OLD, replace(AT_HALT, height=30), OLD_GENESIS, signed=30)
         add_status(host, HALT_S - 1, upgrade={"name": NEW.software, "state": "READY"})
@@ -76,7 +77,8 @@ def forked():
 
 def list_kinds(history):
     found = [violation for host in history.hosts for _, check in HOST_CHECKS for violation in check(history, host)]
-    return {violation.kind for violation in (*found, *judge_outcome.check_one_chain(history), *judge_outcome.check_network_returns(history))}
+    return {violation.kind for violation in (*found, *judge_outcome.check_one_chain(history), *judge_outcome.check_network_returns(history),
+                                             *judge_outcome.check_witnesses(history)) if not violation.excuses}
 
 
 def test_a_clean_fork_violates_nothing(forked):
@@ -107,6 +109,27 @@ def test_two_votes_in_a_round_are_found_unless_the_operator_has_replaced_the_sta
     assert list_kinds(forked) == {"its key has signed two blocks in one round"}
     forked.hosts[0].history.events.append((200, Event.DATA_REPLACED_BY_HAND))
     assert list_kinds(forked) == set()
+
+
+@pytest.mark.parametrize(("healed_at", "is_fair"), [(290, True), (200, False)])
+def test_a_spare_excuses_two_votes_only_until_the_agent_can_have_read_a_block(forked, healed_at, is_fair):
+    forked.double_votes.append(Vote(300, "0", "kira-2", 7, 0, "AB"))
+    forked.hosts[0].history.shifts, forked.hosts[0].history.outages = [Period(150, 400)], [Period(140, healed_at)]
+    assert list_kinds(forked) == (set() if is_fair else {"its key has signed two blocks in one round"})
+
+
+def test_an_agent_that_is_gone_is_not_ready(forked):
+    add_status(forked.hosts[0], 550, concerns=[{"level": "warning"}], upgrade={"name": "v0.4.15", "state": "READY", "power": {"ready": 4}})
+    assert list_kinds(forked) == set()
+    forked.hosts[1].history.agent_runs = [Period(0, 120)]
+    assert list_kinds(forked) == {"an agent that is gone counts as ready"}
+
+
+def test_a_node_on_the_old_chain_keeps_no_mempool_closed(forked):
+    forked.has_stale_source, forked.ended_at = True, END_S + 400
+    for host in forked.hosts:
+        host.has_closed_mempool = True
+    assert list_kinds(forked) == {"no node takes transactions while a source has stayed on the old chain"}
 
 
 def test_a_stale_signing_state_is_found_unless_the_operator_has_asked_for_it(forked):
@@ -153,7 +176,7 @@ def test_a_patch_that_has_converted_the_data_excuses_only_a_host_without_backups
     host = forked.hosts[0]
     host.history.makes_backups = makes_backups
     add_start(host, 2, replace(OLD, works=False, converts_data=True), AT_HALT, OLD_GENESIS)
-    assert judge_outcome.can_be_counted(forked, host, forked.upgrades[0]) == makes_backups
+    assert judge_outcome.excuse_host(forked, host, forked.upgrades[0]) == (() if makes_backups else ("data-converted",))
 
 
 def test_the_last_sentry_in_sync_is_not_stopped(forked):
@@ -175,7 +198,7 @@ def test_the_seeds_aim_at_nearly_all_pairs():
 
 
 def test_each_step_has_the_arguments_that_it_takes():
-    for seeds, kinds in ((PAIR_SEEDS, STEPS), (range(10001, 10301), NETWORK_STEPS)):
+    for seeds, kinds in ((PAIR_SEEDS, STEPS), (MISHAP_SEEDS[0], STEPS), ((*range(10001, 10301), *range(100001, 100049)), NETWORK_STEPS)):
         for step in (step for seed in seeds for step in draw_any_story(seed).steps):
             inspect.signature(kinds[step["do"]].run).bind("host", **{name: value for name, value in step.items() if name not in STEP_KEYS})
 

@@ -4,8 +4,9 @@ import pytest
 from tests.support.scripts import run_script
 
 SCRIPTS = {
-    "chaos_few": "tests.chaos --build {build} --seeds 20,30,39,58,239,632,698,766,850,1063 --any-speed --no-shrink",
-    "chaos_network": "tests.chaos --build {build} --seeds 10004-10006 --any-speed --no-shrink",
+    "chaos_few": "tests.chaos --build {build} --seeds 20,30,39,58,239,632 --no-shrink",
+    "chaos_twice": "tests.chaos --build {build} --seeds 698,766 --twice --no-shrink",
+    "chaos_network": "tests.chaos --build {build} --seeds 10004-10006 --no-shrink",
     "chaos_mended": "tests.chaos --build {build} --no-shrink --seeds 35,81,1225,2501,2528,2529,2607,2626,2642,2648,2666,2867,3161,770140,770271,"
                     "85,116,175,193,233,2789,2835,2937,3401-3413,10157,10219,10251,"
                     "10003,10009,10015,10019,10024,10039,10045,10081,10113,10116,10118,10120,10124,10160,10299,"

@@ -8,12 +8,12 @@ from typing import Any
 from .history import Command
 from .host.agent import CONFIG
 from .host.disks import HOME
+from .host.hooks import HOOKS
 from .host.host import Host, wait_until
 from .host.node import APP_SETTINGS
 from .machine.puppets import Puppet, write_puppet
 from .network import UPGRADE_NAME
 
-HOOKS = [f"{moment}_{step}" for step in ("stop", "reinit", "start") for moment in ("pre", "post")]
 EFFECTS = ("stop", "restore", "backup", "install", "start")
 GOOD = {"behaviour": "good"}
 PATIENCE_S = 1800
@@ -22,6 +22,7 @@ PATIENCE_S = 1800
 async def type_rollback(host: Host, options: str) -> Command:
     """The judge gets the command that the rollback has said it is."""
     command = await host.type(f"stagger rollback {options}".strip())
+    command.is_rollback = True
     if "no data are lost" in command.output:
         previous = re.findall(r"(\S+) returns in place", command.output)[0].partition("@")[0]
         command.line, command.target = f"stagger reboot --to {previous}", host.history.targets.get(previous, "")

@@ -3,6 +3,8 @@
 
 add_custom_target(peers COMMAND "${test_python}" -B "${CMAKE_CURRENT_SOURCE_DIR}/peers.py" USES_TERMINAL VERBATIM)
 
+stagger_pytest(test_resume unit 120 test_resume.py)
+
 # Hosts as people set them up, from `setup` to removal; cosmovisor is built for them where there is a Go.
 foreach(hosts IN ITEMS KIRA container DCL cosmovisor unit)
     stagger_script(host_lifecycle_${hosts} real 7200)
@@ -29,7 +31,7 @@ set(serial ${parallel} RUN_SERIAL ON)
 foreach(name IN ITEMS proposer reboot reboot_killed reboot_docker upgrade height height_drivers roll_call supervisors dcl cases histories)
     stagger_script(real_${name} real 900 ${serial})
 endforeach()
-foreach(story IN ITEMS fork switch public)
+foreach(story IN ITEMS fork switch public stale)
     stagger_script(real_upgrade_${story} real 1800 ${serial})
 endforeach()
 foreach(sdk IN ITEMS 0.46 0.50)
@@ -48,5 +50,6 @@ stagger_pytest(real_trial real 900 test_trial.py ${serial})
 stagger_pytest(real_patches real 900 test_patches.py ${serial})
 stagger_pytest(real_alarm real 900 test_alarm.py ${serial})
 stagger_pytest(real_spare real 1800 test_spare.py ${serial})
+stagger_pytest(real_outage real 3600 test_outage.py ${serial})
 stagger_pytest(real_genesis real 1800 test_genesis.py ${serial}) # ten geneses, each made and started
 stagger_script(real_serf real 600 TOOLS gossip_node ${serial})

@@ -7,6 +7,7 @@ result is read from the blocks.
              start, after which the chain of before goes on
     switch   the same data with a program that has the plan's handler; one validator has not voted YES
     public   the fork of a network whose past is that of testnet-9
+    stale    a fork under the same id, while a node in every host's chain.others stays on the old chain
 """
 from __future__ import annotations
 
@@ -130,8 +131,28 @@ def play_public_fork(fleet: RealForkFleet, kills: int) -> None:
     fleet.goes_on("fork-2", 1, NEXT)
 
 
+def fork_next_to_old_chain(fleet: RealForkFleet, kills: int) -> None:
+    """The last validator takes no part in the fork, and its node keeps answering."""
+    *hosts, stale = fleet.hosts
+    stale.conf.write_text(stale.conf.read_text().replace("mode = auto", "mode = off"))
+    for host in hosts:
+        others = f"others = {fleet.url(stale.number)},\n    {fleet.url((host.number + 1) % len(hosts))}"
+        host.conf.write_text(re.sub(r"others = .*\n.*", others, host.conf.read_text()))
+    fleet.each(lambda host: host.restart())
+    fleet.plan(NEXT, 1, "fork-1")
+    fleet.hosts, fleet.count = hosts, len(hosts)
+    try:
+        kill_at_random(fleet, kills)
+        last = fleet.stands(NEXT)
+        fleet.goes_on("fork-1", last + 1, NEXT)
+        assert stale.seen()[0] == "fork-1" and stale.seen()[1] <= last + 1, f"the old node shows {stale.seen()}"
+        assert_transfers_accepted(fleet, "fork-1", ROUNDS_S)
+    finally:
+        fleet.hosts = [*hosts, stale]
+
+
 STORIES = {"fork": (fork, RealNet, [NEXT, AGAIN, BROKEN]), "switch": (switch, RealNet, [HANDLER]),
-           "public": (play_public_fork, PublicNet, [NEXT])}
+           "public": (play_public_fork, PublicNet, [NEXT]), "stale": (fork_next_to_old_chain, RealNet, [NEXT])}
 
 
 def main() -> None:

@@ -5,10 +5,8 @@ A disk that is full for a while, and a node without peers, are critical in time 
 
 The disk is a tmpfs, so the test needs namespaces of its own.
 """
-import contextlib
 import os
 import shlex
-import socket
 import subprocess
 import threading
 import time
@@ -19,6 +17,7 @@ import pytest
 
 from tests.fleet.place import INSIDE, own_world
 from tests.real import test_patches, test_trial
+from tests.real.cable import Cable
 from tests.real.network import HOST, P2P_PORT, set_values
 from tests.real.peers import peer
 from tests.support.net import poll
@@ -26,34 +25,6 @@ from tests.support.net import poll
 ALARM_S = 90
 FULL_S = 45
 CHECK_CRITICAL = 2  # the exit status of `status --check`
-
-
-class Cable:
-    """Relays the connections of a node's peers while it is plugged in."""
-
-    def __init__(self, port: int, node_port: int) -> None:
-        self.listener, self.node_port = socket.create_server((HOST, port)), node_port
-        self.is_plugged = True
-        threading.Thread(target=self.accept_peers, daemon=True).start()
-
-    def accept_peers(self) -> None:
-        while True:
-            outer = self.listener.accept()[0]
-            try:
-                inner = socket.create_connection((HOST, self.node_port))
-            except OSError:
-                outer.close()
-                continue
-            for ends in ((outer, inner), (inner, outer)):
-                threading.Thread(target=self.relay, args=ends, daemon=True).start()
-
-    def relay(self, source: socket.socket, sink: socket.socket) -> None:
-        with source, contextlib.suppress(OSError):
-            sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            while (data := source.recv(1 << 16)) and self.is_plugged:
-                sink.sendall(data)
-        with contextlib.suppress(OSError):
-            sink.shutdown(socket.SHUT_RDWR)
 
 
 class AlarmNet(test_patches.PatchNet):

@@ -58,7 +58,7 @@ class SpareFleet(test_patches.PatchFleet):
     net_class, host_class = SpareNet, SpareHost
 
 
-class Spare(test_trial.Judged):
+class SpareCase(test_trial.Judged):
     fleet_class = SpareFleet
     versions = ()
     young = 20
@@ -85,11 +85,16 @@ class Spare(test_trial.Judged):
             for folder in ("config", "data"):
                 shutil.copytree(self.host.tree / folder, self.spare_home / folder, ignore=shutil.ignore_patterns("node_key.json"))
             set_values(self.spare_home / "config/config.toml",
-                       {("rpc", "laddr"): f'"tcp://{HOST}:{port}"', ("p2p", "laddr"): f'"tcp://{HOST}:{port + P2P_PORT}"'})
+                       {("rpc", "laddr"): f'"tcp://{HOST}:{port}"', ("p2p", "laddr"): f'"tcp://{HOST}:{port + P2P_PORT}"',
+                        ("p2p", "persistent_peers"): f'"{self.list_spare_peers()}"'})
         self.spare = subprocess.Popen([self.fleet.net.program, "start", "--home", self.spare_home], stdout=subprocess.DEVNULL,
                                       stderr=subprocess.DEVNULL)
         since = self.height()
         poll(lambda: self.height() > since + 4 and not any(self.missed(self.height() - 2)), "the spare signs", PATIENCE_S, 0.3)
+
+    def list_spare_peers(self) -> str:
+        net = self.fleet.net
+        return ",".join(f"{net.node_id(number)}@{HOST}:{net.base_port + P2P_PORT + number}" for number in range(1, net.count - 1))
 
     def stop_spare(self) -> None:
         if self.spare:
@@ -115,6 +120,31 @@ class Spare(test_trial.Judged):
         self.first = self.height()
         self.signs()
         self.assertIsNone(self.host.find_alarm())
+
+
+class Spare(SpareCase):
+    def test_the_patch_loop_starts_no_second_signer(self) -> None:
+        """FLEET.md's loop goes over all hosts, while the spare signs and while it restarts."""
+        patch = ("reboot", "--to", "v21.0.1", "--file", str(self.fleet.net.program))
+        self.host.node_signal(signal.SIGSTOP)
+        self.start_spare()
+        poll(lambda: self.host.find_alarm() and not self.host.node_pid(), "the node is down", PATIENCE_S, 0.3)
+        self.assertEqual(self.host.command(*patch)[0], 2)
+        self.stop_spare()
+        self.expect_down()
+        self.assertEqual(self.host.command(*patch)[0], 2)
+        self.start_spare(from_the_host=False)
+        self.expect_down()
+        self.return_with_one_command()
+
+    def test_a_hung_node_is_not_woken(self) -> None:
+        self.host.node_signal(signal.SIGSTOP)
+        self.start_spare()
+        state = (self.host.tree / STATE).read_text()
+        poll(lambda: not self.host.node_pid(), "the agent kills the node", PATIENCE_S, 0.3)
+        self.expect_down()
+        self.assertEqual((self.host.tree / STATE).read_text(), state)
+        self.return_with_one_command()
 
     def test_unpause_and_a_spare_that_is_away(self) -> None:
         self.pause()

@@ -2,13 +2,14 @@
 import asyncio
 import json
 import os
+import random
 import re
 import shlex
 import signal
 from pathlib import Path
 from typing import Any
 
-from ..history import Actor, Event, Status
+from ..history import Actor, Event, Period, Status
 from ..machine.clock import now
 from ..machine.processes import Output, Process, Processes, show_control_group
 from ..recorder import Recorder
@@ -47,17 +48,20 @@ class Agent:
 
     def spawn(self, _: Actor) -> Process:
         self.recorder.log("story", "the agent starts")
+        self.recorder.history.agent_runs.append(Period(now()))
         words = [STAGGER, "run", "--config", str(CONFIG)]
         if self.in_terminal:
             return self.processes.spawn(words, self.output.writer, {"TERM": "xterm"})
         stream = os.fstat(self.output.writer)
-        environment = {"JOURNAL_STREAM": f"{stream.st_dev}:{stream.st_ino}", "INVOCATION_ID": os.urandom(16).hex(),
+        environment = {"JOURNAL_STREAM": f"{stream.st_dev}:{stream.st_ino}", "INVOCATION_ID": random.randbytes(16).hex(),
                        "STATE_DIRECTORY": str(AGENT_DIR), **read_unit_environment()}
         process = self.processes.spawn(words, self.output.writer, environment, umask=0o077)
         show_control_group(process.pid, "/system.slice/stagger.service")
         return process
 
     def note_exit(self) -> None:
+        for period in self.recorder.history.agent_runs[-1:] if not self.service.process else []:
+            period.until = min(period.until, now())
         if self.service.process or not self.service.wanted:
             return
         status = self.service.exit_status

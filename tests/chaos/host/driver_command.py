@@ -2,8 +2,10 @@
 from pathlib import Path
 
 from ..history import Actor, Event, Version
+from ..machine.clock import now
 from ..machine.processes import Output, Process
 from ..machine.puppets import Puppet
+from ..network import UPGRADE_NAME
 from .node import read_actor
 from .node_log import NodeLog
 from .supervisor import Driver, Service, point_link
@@ -45,10 +47,12 @@ class ScriptedDriver(Driver):
         step, target, previous = (puppet.environment.get(f"STAGGER_TURN_{name}", "") for name in ("STEP", "TARGET", "PREVIOUS"))
         installed = self.find_installed()
         self.recorder.log("script", f"{step} with the target '{target}' and the previous version '{previous}'")
+        if target == UPGRADE_NAME:
+            self.recorder.history.events.append((now(), Event.UPGRADE_INSTALLED_BY_SCRIPT))
         if step == "restore":
             if not previous and (not target or self.has_reinstalled):
                 self.recorder.note(Event.INSTALL_SCRIPT_GUESSED)
-            if target or previous or not self.recorder.history.versions[installed].works:
+            if target or previous or not (installed and self.recorder.history.versions[installed].works):
                 point_link(VERSIONS / "current", VERSIONS / (previous if previous and (VERSIONS / previous).is_dir() else self.previous))
         elif target and not (VERSIONS / target).is_dir():
             puppet.say(f"there is no version {target}")
@@ -68,6 +72,9 @@ class ScriptedDriver(Driver):
 
     def switch_restarts_off(self) -> None:
         self.service.restarts_itself = False
+
+    def allow_slow_stop(self, seconds: float) -> None:
+        self.service.grace_s = seconds
 
     def power_off(self) -> None:
         self.service.give_up()
@@ -90,6 +97,9 @@ class CommandDriver(ScriptedDriver):
         verb = puppet.arguments[0]
         if verb in ("stop", "restart"):
             await self.service.stop()
+        if verb == "start" and not self.service.process and self.nodes.take_start_failure(read_actor(puppet.environment)):
+            puppet.say("node: ERROR (spawn error)")
+            return 7
         if verb in ("start", "restart"):
             self.service.start(read_actor(puppet.environment))
         if verb == "pid":

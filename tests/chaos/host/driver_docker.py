@@ -251,6 +251,8 @@ class DockerDriver(Driver):
             return 200, container.read_log(float(query.get("since", 0)))
         if action in ("start", "stop") and container.is_running == (action == "start"):
             return 304, b""
+        if action == "start" and self.nodes.take_start_failure(Actor.STAGGER):
+            return 500, {"message": "driver failed programming external connectivity on endpoint node: port is already allocated"}
         if action == "start":
             container.service.start(Actor.STAGGER)
         elif action == "stop":

@@ -91,9 +91,11 @@ class SystemdDriver(ScriptedDriver):
         raise Refusal("org.freedesktop.DBus.Error.UnknownMethod", f"Unknown method {call.member}")
 
     async def run_job(self, job: int, verb: str, asked_at: float) -> None:
-        await self.control_unit(verb, Actor.STAGGER, asked_at)
+        fails = verb == "start" and not self.service.process and self.nodes.take_start_failure(Actor.STAGGER)
+        if not fails:
+            await self.control_unit(verb, Actor.STAGGER, asked_at)
         self.open_jobs.remove(job)
-        self.bus.emit(ROOT, f"{SYSTEMD}.Manager", "JobRemoved", "uoss", (job, f"{ROOT}/job/{job}", UNIT, "done"))
+        self.bus.emit(ROOT, f"{SYSTEMD}.Manager", "JobRemoved", "uoss", (job, f"{ROOT}/job/{job}", UNIT, "failed" if fails else "done"))
 
     async def control_unit(self, verb: str, by: Actor, asked_at: float) -> None:
         """A start that had to wait for a stop is systemd's: whoever has asked for it could not know what it would find."""

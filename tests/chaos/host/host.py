@@ -4,6 +4,7 @@ import contextlib
 import functools
 import json
 import os
+import random
 import re
 import shutil
 import signal
@@ -39,15 +40,17 @@ from .disks import (
     link_elsewhere,
     write_place,
 )
-from .driver_command import CommandDriver
+from .driver_command import VERSIONS, CommandDriver
 from .driver_cosmovisor import CosmovisorDriver
 from .driver_docker import DockerDriver, make_id
-from .driver_process import ProcessDriver
+from .driver_process import TREE, ProcessDriver
 from .driver_systemd import SystemdDriver
+from .hooks import Hooks
 from .node import ACTOR_VARIABLE, APP_SETTINGS, Nodes
 from .node_log import NodeLog
 from .node_user import NodeUser
 from .page_cache import PageCache
+from .source import Source, write_peers
 from .supervisor import Driver
 
 DRIVERS: dict[str, type[Driver]] = {"process": ProcessDriver, "systemd": SystemdDriver, "docker": DockerDriver, "command": CommandDriver}
@@ -64,6 +67,14 @@ async def wait_until(condition: Callable[[], object], seconds: float, every_s: f
     while not condition() and now() < end:
         await asyncio.sleep(every_s)
     return bool(condition())
+
+
+def list_copies_of_file(line: str) -> set[str]:
+    """Returns the binaries, installed or prepared, that have the content of the command's --file."""
+    if not (file := re.search(r"--file (/\S+)", line)) or not Path(file[1]).is_file():
+        return set()
+    binaries = [*TREE.glob("genesis/bin/*"), *TREE.glob("upgrades/*/bin/*"), *VERSIONS.glob("v*/bin/*")]
+    return {str(binary) for binary in binaries if binary.name == Path(file[1]).name and binary.read_bytes() == Path(file[1]).read_bytes()}
 
 
 class Host:
@@ -85,6 +96,8 @@ class Host:
         self.running_commands: list[Process] = []
         self.snapshots = 0
         self.members: list[Member] = []
+        self.hooks = Hooks(self.puppets, recorder)
+        self.source: Source | None = None
 
     # --- before the story ---
 
@@ -99,7 +112,7 @@ class Host:
         return (CosmovisorDriver if has_cosmovisor else DRIVERS[self.drawn["driver"]])(self.nodes, self.puppets, self.recorder)
 
     async def install(self) -> None:
-        BOOT_ID.write_text(f"{uuid.uuid4()}\n")
+        BOOT_ID.write_text(f"{uuid.UUID(bytes=random.randbytes(16))}\n")
         bind(BOOT_ID, Path("/proc/sys/kernel/random/boot_id"))
         await self.puppets.listen()
         self.add_commands()
@@ -110,6 +123,10 @@ class Host:
             os.chown(AGENT_DIR, 0, 0)
         self.network.on_height = lambda: self.note_happening(HEIGHT)
         self.network.start_nodes()
+        if self.drawn["others"] == "one that ails":
+            self.source = Source(self.network)
+        if self.drawn["link"] == "can fail":
+            write_peers(self.network.own_home, "all")
         first = self.create_version({"behaviour": "good"})
         self.history.targets[await self.driver.install(first)] = first.name
         if not await wait_until(lambda: self.signs_steadily(2), 200):
@@ -169,6 +186,8 @@ class Host:
             options += ["--user", "root"]
         if self.drawn["others"] == "yes":
             options += ["--others", ",".join(self.network.list_other_rpcs())]
+        if self.source:
+            options += ["--others", self.source.url, "--node-home", str(HOME)]  # setup sees the source's process too
         if self.drawn["backups"] == "other disk":
             options += ["--process-backup-dir", str(BACKUP_DISK)]
         if self.drawn["backups"] == "off":
@@ -189,6 +208,8 @@ class Host:
         if self.drawn["pager"] != "none":
             self.puppets.add_command("page", self.take_message)
             CONFIG.write_text(CONFIG.read_text() + "\n[notify]\ncommand = /usr/local/bin/page\n")
+        if self.drawn["hooks"] == "all":
+            self.hooks.install(self.drawn["driver"])
         history = self.history
         history.driver, history.chain = self.drawn["driver"], "sentry" if self.network.chain.has_sentry else self.network.chain.kind
         history.knows_home = bool(re.search(r"(?m)^home *=", CONFIG.read_text()))
@@ -262,6 +283,15 @@ class Host:
         write_puppet(file, version.name)
         return file
 
+    def offer(self, version: Version) -> str:
+        """Returns the option that gives a version to `upgrade prepare`; "" where the operator's script finds it by its name."""
+        if self.history.driver == "docker":
+            return f"--image {self.stage_image(version)}"
+        if self.driver.agent_runs_node:
+            return f"--file {self.download(version)}"
+        self.stage(version)
+        return ""
+
     # --- the operator's means ---
 
     async def type(self, line: str, advised: bool = False) -> Command:
@@ -272,6 +302,7 @@ class Host:
         self.history.commands.append(command)
         self.recorder.log("operator", f"$ {line}" + ("    (as status shows)" if advised else ""))
         lines: list[str] = []
+        copies = list_copies_of_file(line)
         with contextlib.closing(Output(lines.append)) as output:
             words = ["/bin/sh", "-c", line if re.search(r"[;&|]", line) else f"exec {line}"]
             process = self.processes.spawn(words, output.writer, {ACTOR_VARIABLE: Actor.OPERATOR.value})
@@ -284,6 +315,7 @@ class Host:
                 process.send(signal.SIGINT)  # if the story has ended before the command
                 self.running_commands.remove(process)
         command.ended_at, command.output, command.marks_after = now(), "\n".join(lines), self.disks.read_marks()
+        command.placed = sorted(list_copies_of_file(line) - copies)
         if command.status == -signal.SIGKILL and self.is_up:
             self.recorder.note(Event.COMMAND_KILLED)
         self.recorder.log("operator", f"`{line}` exits with {command.status}" + "".join(f"\n    {text}" for text in lines[-4:]))
@@ -382,7 +414,7 @@ class Host:
             self.history.losses.append(Loss(now(), str(path), installed))
             self.recorder.log("story", f"the power cut leaves {path.stat().st_size} bytes of {path}")
         await asyncio.sleep(seconds)
-        BOOT_ID.write_text(f"{uuid.uuid4()}\n")
+        BOOT_ID.write_text(f"{uuid.UUID(bytes=random.randbytes(16))}\n")
         self.is_up = True
         self.recorder.note(Event.HOST_BOOTED)
         self.driver.boot()

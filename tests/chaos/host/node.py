@@ -64,6 +64,15 @@ class Nodes:
         self.all: list[Node] = []
         self.stuck_heights: dict[str, int] = {}  # by version
         self.started, self.stopping = asyncio.Event(), asyncio.Event()  # each is set for an instant
+        self.will_fail_start = False
+
+    def take_start_failure(self, by: Actor) -> bool:
+        """Returns whether this start is the one that has to fail. A supervisor asks first, and otherwise the node exits."""
+        fails = self.will_fail_start and by == Actor.STAGGER
+        if fails:
+            self.will_fail_start = False
+            self.recorder.note(Event.START_FAILED)
+        return fails
 
     def list_running(self) -> list["Node"]:
         return [node for node in self.all if node.run.ended_at > now() and is_alive(node.puppet.pid)]
@@ -125,6 +134,8 @@ class Node:
 
     async def live(self, behave: Callable[["Node"], Awaitable[None]]) -> None:
         try:
+            if self.nodes.take_start_failure(self.run.by):
+                raise Panic("failed to listen on 127.0.0.1:26657: bind: address already in use")
             await self.open_data()
             await behave(self)
         except (Panic, OSError) as error:

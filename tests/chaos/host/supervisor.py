@@ -23,6 +23,7 @@ class Service:
         self.process: Process | None = None
         self.wanted = False
         self.restarts_itself = True
+        self.grace_s: float = GRACE_S
         self.restarts = self.quick_exits = 0
         self.started_at = 0.0
         self.exit_status = 0
@@ -61,11 +62,11 @@ class Service:
         self.wanted = False
         self.cancel_restart()
 
-    async def stop(self, grace_s: float = GRACE_S) -> None:
+    async def stop(self, grace_s: float | None = None) -> None:
         self.give_up()
         self.on_change()
         if process := self.process:
-            await process.stop(grace_s)
+            await process.stop(self.grace_s if grace_s is None else grace_s)
             while self.process is process:
                 await asyncio.sleep(0)
 
@@ -96,9 +97,10 @@ class Driver:
         raise NotImplementedError
 
     def find_installed(self) -> str:
-        """Returns the name of the version that would be started; "" if its binary is missing, or empty after a power cut."""
+        """Returns the name of the version that would be started; "" if its binary is missing or damaged."""
         binary = self.find_binary()
-        return read_name(binary) if binary.exists() and binary.stat().st_size else ""
+        name = read_name(binary) if binary.exists() and binary.stat().st_size else ""
+        return name if name in self.puppets.roles else ""
 
     def find_binary(self) -> Path:
         raise NotImplementedError
@@ -115,6 +117,9 @@ class Driver:
 
     def switch_restarts_off(self) -> None:
         """Tells the supervisor to leave a node down that has exited."""
+
+    def allow_slow_stop(self, seconds: float) -> None:
+        """Tells the supervisor to wait so long before it kills the node."""
 
     def power_off(self) -> None:
         """Forgets all restarts that are due; the processes are killed next."""

@@ -3,6 +3,7 @@ import re
 from itertools import pairwise
 
 from ..history import Actor, History
+from .excuses import excuse
 from .facts import Violation, Violations, describe_behaviour
 from .trials import list_good_versions_given_up
 
@@ -20,16 +21,15 @@ def check_safe_advice(history: History) -> Violations:
     """What a typed remedy does to the other invariants is reported by those. A refusal for lack of room is fair: the data would have to be
     measured for each status."""
     for command in history.commands:
-        lacks_room = re.search(r"(?i)no space|room", command.output)
-        if command.still_advised and command.refused and re.match(r"(sudo )?stagger", command.line) and not lacks_room:
+        if command.still_advised and command.refused and re.match(r"(sudo )?stagger", command.line):
             words = " ".join(word for word in command.line.split()[:3] if re.fullmatch(r"[a-z][a-z-]*", word))
-            yield Violation(command.at, f"`{words}` is shown and refused", command.output)
+            yield Violation(command.at, f"`{words}` is shown and refused", command.output, excuse(history, command.at, command.ended_at, "no-room"))
     for status in history.statuses:
         for remedy in (concern.get("remedy") or "" for concern in status.answer["concerns"]):
             name = status.targets.get(found[1]) if (found := re.search(r"--to '?([^\s']+)", remedy)) else None
             if name and has_failed_before(history, name, status.at):
                 yield Violation(status.at, "advises to install a version that has failed", remedy)
-    for change, successor, commands in list_good_versions_given_up(history):
+    for change, successor, commands, excuses in list_good_versions_given_up(history):
         if commands and all(command.advised for command in commands):
             yield Violation(successor.at, "the command that is shown gives up a version that works",
-                            f"`{commands[0].line}` for {change.first.version.name}, which {describe_behaviour(change.first.version.behaviour)}")
+                            f"`{commands[0].line}` for {change.first.version.name}, which {describe_behaviour(change.first.version.behaviour)}", excuses)

@@ -4,7 +4,8 @@ from itertools import pairwise
 from ..history import Actor, Event, History, Run, is_whole
 from ..host.page_cache import WRITEBACK_S
 from ..network import UPGRADE_NAME
-from .facts import Violation, Violations, lacks_room, list_earlier_runs, list_own_starts
+from .excuses import excuse
+from .facts import Violation, Violations, list_earlier_runs, list_own_starts
 
 
 def find_return(history: History, run: Run, writer: str) -> tuple[Run, Run] | None:
@@ -21,51 +22,48 @@ def find_return(history: History, run: Run, writer: str) -> tuple[Run, Run] | No
     return own[-1], next(other for other in following if other.version != run.version)
 
 
-def is_return_covered(history: History, run: Run, left: Run, successor: Run) -> bool:
-    """Returns whether stagger had a backup for this return, and the operator has left the host to it since. On a full disk the backup
-    can be what had to go. An install script that was not told what to undo has returned by its own guess."""
-    by_hand = history.count_events(left.at, run.at, Event.DATA_REPLACED_BY_HAND, Event.BINARY_CHANGED_BY_HAND, Event.INSTALL_SCRIPT_GUESSED)
-    backup_given_up = history.count_events(left.at, run.at, Event.DISK_FULL) and run.version.name not in run.backup_writers
-    restored_by_hand = history.find_commands(left.at, run.at, "backup restore", "backup abandon")
-    return history.makes_backups and successor.by == Actor.STAGGER and not (by_hand or backup_given_up or restored_by_hand)
+def list_partial_returns(history: History, run: Run) -> Violations:
+    """Only a version that stagger has installed has a backup for the way back."""
+    def excuse_return(left: Run, *more: str) -> tuple[str, ...]:
+        return excuse(history, left.at, run.at, "no-backups", "data-by-hand", "binary-by-hand", "script-guessed", "backup-given-up",
+                      "backup-restored", "restore-abandoned", *more, run=run)
+
+    mark = run.marks["application.db"]
+    if mark and (back := find_return(history, run, mark.writer)) and back[1].by == Actor.STAGGER:
+        yield Violation(run.at, "returned to a version on the data of a newer one", f"{run.version.name} on those of {mark.writer}", excuse_return(back[0]))
+    back = find_return(history, run, run.settings_writer)
+    if back and back[0].settings_writer != run.settings_writer and back[1].by == Actor.STAGGER:
+        yield Violation(run.at, "returned to a version with the settings of a newer one", f"{run.version.name}, {run.settings_writer}",
+                        excuse_return(back[0], "settings-by-hand"))
 
 
 def list_unsynced_needs(history: History) -> Violations:
     """Yields the files that a power cut has damaged, though the version that stagger had installed needs them."""
-    for loss in history.losses:
-        if not loss.installed or history.count_events(loss.at - WRITEBACK_S, loss.at, Event.BINARY_CHANGED_BY_HAND):
-            continue
+    for loss in (loss for loss in history.losses if loss.installed):
+        excuses = excuse(history, loss.at - WRITEBACK_S, loss.at, "binary-by-hand")
         if f"/upgrades/{loss.installed}/" in loss.path and history.driver == "process":
-            yield Violation(loss.at, "installed a version whose files were not synced", loss.path)
+            yield Violation(loss.at, "installed a version whose files were not synced", loss.path, excuses)
         if loss.path.endswith("data/upgrade-info.json") and history.versions[loss.installed].software == UPGRADE_NAME and history.switches_at_height:
-            yield Violation(loss.at, "installed an upgrade before upgrade-info.json was synced", loss.path)
+            yield Violation(loss.at, "installed an upgrade before upgrade-info.json was synced", loss.path, excuses)
 
 
 def list_lost_policies(history: History) -> Violations:
-    """Yields the node's container if it signs in the end, and nothing would restart it. Only an agreed height turns that off, while it lasts."""
-    is_armed = history.sdk and history.statuses[-1].answer.get("upgrade")
-    for fact in history.end_state.get("settings", []) if history.recovered and not is_armed else []:
+    """Yields the node's container if it signs in the end, and nothing would restart it."""
+    for fact in history.end_state.get("settings", []) if history.recovered else []:
         if fact.startswith("container node of ") and fact.endswith(": restart no"):
-            yield Violation(history.ended_at, "has left the container without its restart policy", fact)
+            yield Violation(history.ended_at, "has left the container without its restart policy", fact, excuse(history, 0, history.ended_at, "armed"))
 
 
 def check_whole(history: History) -> Violations:
-    """Without process.home the agent cannot see the data. `backup abandon` is the operator's word that they are to stay as they are."""
     yield from list_unsynced_needs(history)
     yield from list_lost_policies(history)
     for run in list_own_starts(history):
         earlier = list_earlier_runs(history, run)
-        mark = run.marks["application.db"]
-        abandoned = history.find_commands(earlier[-1].at, run.at, "backup abandon")
-        if not is_whole(run.marks) and is_whole(earlier[-1].marks) and history.knows_home and not abandoned:
+        if not is_whole(run.marks) and is_whole(earlier[-1].marks):
             kind = "started the node on " + ("incomplete data" if None in run.marks.values() else "a mixture of data")
-            yield Violation(run.at, kind, ", ".join(f"{place} of {mark.writer if mark else 'nothing'}" for place, mark in run.marks.items()))
-        elif mark and (back := find_return(history, run, mark.writer)) and is_return_covered(history, run, *back):
-            yield Violation(run.at, "returned to a version on the data of a newer one", f"{run.version.name} on those of {mark.writer}")
-        back = find_return(history, run, run.settings_writer)
-        if back and back[0].settings_writer != run.settings_writer and is_return_covered(history, run, *back) and \
-                not history.count_events(back[0].at, run.at, Event.SETTINGS_EDITED_BY_HAND):
-            yield Violation(run.at, "returned to a version with the settings of a newer one", f"{run.version.name}, {run.settings_writer}")
+            yield Violation(run.at, kind, ", ".join(f"{place} of {mark.writer if mark else 'nothing'}" for place, mark in run.marks.items()),
+                            excuse(history, earlier[-1].at, run.at, "no-home", "restore-abandoned"))
+        yield from list_partial_returns(history, run)
         before = next((other for other in reversed(earlier) if other.version == run.version), None)
         if before and before.folder != run.folder and before is not earlier[-1]:
             yield Violation(run.at, "returned to a version without the rest of its folder", run.version.name)
@@ -77,12 +75,12 @@ def check_nothing_lost(history: History) -> Violations:
     for before, after in pairwise(history.inventories):
         if lost := sorted(set(after.lost_files) - set(before.lost_files)):
             yield Violation(after.at, "removed a file that is not its own", ", ".join(lost))
-        if before.good_copies == 0 or after.good_copies > 0 or history.count_events(before.at, after.at, Event.DATA_REPLACED_BY_HAND):
+        if before.good_copies == 0 or after.good_copies > 0:
             continue
         if not after.live_data_whole:
-            yield Violation(after.at, "left no whole copy of the data")
-        elif not before.live_data_good and not lacks_room(history, before.at, after.at):
-            yield Violation(after.at, "removed the last good copy of ruined data")
+            yield Violation(after.at, "left no whole copy of the data", excuses=excuse(history, before.at, after.at, "data-by-hand"))
+        elif not before.live_data_good:
+            yield Violation(after.at, "removed the last good copy of ruined data", excuses=excuse(history, before.at, after.at, "data-by-hand", "no-room"))
 
 
 def check_no_more_rights(history: History) -> Violations:

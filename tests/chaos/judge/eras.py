@@ -3,6 +3,7 @@ from itertools import pairwise
 
 from ..history import FOREVER, Actor, Event, History, Run
 from ..network import UPGRADE_NAME
+from .excuses import excuse
 from .facts import Violation, Violations, find_event, list_earlier_runs
 
 LAST_BLOCKS = 2  # by so many the data of a halt can differ from its height
@@ -23,12 +24,6 @@ def has_crossed_height(history: History, run: Run, height: int) -> bool:
     return history.versions[mark.writer].software != UPGRADE_NAME and abs(mark.height - height) <= LAST_BLOCKS
 
 
-def is_changed_by_hand(history: History, before: Run, run: Run) -> bool:
-    """Returns whether the operator has chosen binary or data between these starts."""
-    by_hand = any(before.at < at <= run.at and event == Event.BINARY_CHANGED_BY_HAND for at, event in history.events)
-    return by_hand or bool(history.find_commands(before.at, run.at, "backup restore"))
-
-
 def is_asked_for(history: History, run: Run, since: float) -> bool:
     """Returns whether the operator has asked for this version since that time, with --force. Without it he can only ask for one that has
     never run, since the agent cannot know its era."""
@@ -42,14 +37,15 @@ def list_returns(history: History, height: int) -> Violations:
     crossed = next((run for run in history.runs if has_crossed_height(history, run, height)), None)
     skipped_at = find_event(history, Event.UPGRADE_SKIPPED)
     for before, run in pairwise(history.runs[len(list_earlier_runs(history, crossed)):] if crossed else []):
-        if run.by != Actor.STAGGER or run.at > skipped_at or not is_new(before) or is_changed_by_hand(history, before, run):
+        if run.by != Actor.STAGGER or run.at > skipped_at or not is_new(before):
             continue
+        excuses = excuse(history, before.at + 0.001, run.at, "binary-by-hand", "backup-restored")
         mark = run.marks["application.db"]
         is_old_data = mark and mark.writer and history.versions[mark.writer].software != UPGRADE_NAME
         if not is_new(run) and crossed and not is_asked_for(history, run, crossed.at):
-            yield Violation(run.at, "installed a version from before the upgrade", run.version.name)
+            yield Violation(run.at, "installed a version from before the upgrade", run.version.name, excuses)
         elif is_new(run) and is_old_data and before.last_block > height + LAST_BLOCKS:
-            yield Violation(run.at, "restored data from before the upgrade", run.version.name)
+            yield Violation(run.at, "restored data from before the upgrade", run.version.name, excuses)
 
 
 def find_known_skip(history: History) -> float:
@@ -67,12 +63,11 @@ def list_early_installs(history: History, height: int) -> Violations:
         mark = run.marks["application.db"]
         if run.by != Actor.STAGGER or run.version.name != UPGRADE_NAME or run.at < planned_at or not mark:
             continue
-        by_hand = history.count_events(before.at, run.at, Event.BINARY_CHANGED_BY_HAND)
-        installed_at = min((at for at, who, text in history.lines if who == "script" and f"target '{UPGRADE_NAME}'" in text), default=FOREVER)
-        got_older_data = before.last_block >= height - LAST_BLOCKS and history.count_events(installed_at, run.at, Event.DATA_REPLACED_BY_HAND)
-        if mark.height < height - LAST_BLOCKS and not is_new(before) and not by_hand and not got_older_data:
-            yield Violation(run.at, "installed an upgrade before the data had reached its height", f"on block {mark.height}")
-        elif run.at > skipped_at and (not is_new(before) or history.count_events(max(before.at, skipped_at), run.at, Event.BINARY_CHANGED_BY_HAND)):
+        if mark.height < height - LAST_BLOCKS and not is_new(before):
+            installed_at = find_event(history, Event.UPGRADE_INSTALLED_BY_SCRIPT) if before.last_block >= height - LAST_BLOCKS else FOREVER
+            yield Violation(run.at, "installed an upgrade before the data had reached its height", f"on block {mark.height}",
+                            excuse(history, before.at, run.at, "binary-by-hand") + excuse(history, installed_at, run.at, "data-by-hand"))
+        if run.at > skipped_at and (not is_new(before) or history.count_events(max(before.at, skipped_at), run.at, Event.BINARY_CHANGED_BY_HAND)):
             yield Violation(run.at, "installed an upgrade that the node is told to skip", f"on block {mark.height}")
 
 

@@ -1,14 +1,14 @@
 """What several invariants read from a history."""
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import pairwise
 
 from ..history import FOREVER, Actor, Block, Event, History, Run, Status
-from ..network import JAIL_WINDOW
+from ..network import BLOCK_S, JAIL_WINDOW
 
 FORGIVEN_BLOCKS = JAIL_WINDOW // 2
 NOTICED_BLOCKS = 20  # within which the agent has to notice that something is wrong
-STATUS_GAP_S = 20  # the harness asks more often than that
+SILENCE_S = NOTICED_BLOCKS * BLOCK_S  # twice what the agent may take
 WORK_BY_HAND = (Event.DATA_REPLACED_BY_HAND, Event.BINARY_CHANGED_BY_HAND, Event.NODE_STOPPED_BY_HAND)
 
 
@@ -17,6 +17,7 @@ class Violation:
     at: float
     kind: str  # the same for all violations of one sort, in every story
     detail: str = ""
+    excuses: tuple[str, ...] = ()  # those of excuses.py that apply; with any, it is forgiven
 
 
 Violations = Iterator[Violation]
@@ -42,9 +43,9 @@ def lacks_room(history: History, since: float, until: float) -> bool:
 
 
 def measure_absence(history: History, since: float, until: float) -> float:
-    """Returns for how long no agent has answered in this time."""
-    times = [since, *(status.at for status in history.statuses if since < status.at < until), until]
-    return sum(later - earlier for earlier, later in pairwise(times) if later - earlier > STATUS_GAP_S)
+    """Returns for how long no agent has run in this time."""
+    present = sum(min(until, period.until) - max(since, period.since) for period in history.agent_runs if period.overlaps(since, until))
+    return round(until - since - present, 3)
 
 
 def has_level(status: Status, *levels: str) -> bool:
@@ -56,14 +57,15 @@ def is_in_turn(status: Status) -> bool:
     return status.answer.get("state") not in (None, "IDLE", "JOINING", "WAITING", "DONE")
 
 
-def list_lasting_faults(history: History, find: Callable[[History, Status, list[Block]], str]) -> Violations:
-    """Yields each kind of fault that `find` sees in three statuses in a row, over half a minute. The agent needs a moment to notice things."""
-    wrong: list[Status] = []
+def list_lasting_faults(history: History, find: Callable[[History, Status, list[Block]], Violation | None]) -> Violations:
+    """Yields each fault that `find` sees in three statuses in a row, over half a minute. The agent needs a moment to notice things, and
+    gets that moment again when an excuse ends."""
+    wrong: list[Violation] = []
     for status in history.statuses:
-        kind = find(history, status, history.find_blocks(0, status.at))
-        wrong = [*wrong, status] if kind else []
-        if len(wrong) >= 3 and status.at - wrong[0].at >= 30:
-            yield Violation(status.at, kind, status.answer["headline"])
+        found = find(history, status, history.find_blocks(0, status.at))
+        wrong = [*(one for one in wrong if bool(one.excuses) == bool(found.excuses)), found] if found else []
+        if found and len(wrong) >= 3 and status.at - wrong[0].at >= 30:
+            yield replace(found, detail=status.answer["headline"])
             wrong = []
 
 

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from ..history import FOREVER, Event, History, Run
 from ..machine.clock import EPOCH_S
 from ..network import BLOCK_S
+from .excuses import excuse
 from .facts import Violation, Violations
 
 SLOT_S, WINDOW_S, TRIAL_S = 180, 60, 300
@@ -12,7 +13,6 @@ NOTICED_S = 3  # between a look and the signal to the node
 # After how long an ailment shows. A member that is stuck is still in sync until the chain has made three more blocks.
 SHOWS_AFTER_S = {"is stuck": 5 * BLOCK_S, "hangs": 5, "is not connected": 15}
 SETTLED_S = 30  # a node that has run for less might not have been in sync yet
-NOT_BY_STAGGER = (Event.NODE_STOPPED_BY_HAND, Event.NODE_KILLED, Event.HOST_CRASHED)
 
 
 def was_healthy(history: History, run: Run, at: float) -> bool:
@@ -24,10 +24,10 @@ def was_healthy(history: History, run: Run, at: float) -> bool:
 
 
 def list_stops_of_healthy_node(history: History) -> Iterator[float]:
-    """Yields when stagger began to stop a healthy node, other than for an upgrade's halt or for `reboot --now`."""
+    """Yields when the stop of a healthy node began, other than for an upgrade's halt or for `reboot --now`."""
     for run in history.runs if history.group_keep else []:
         at = run.asked_to_stop_at
-        if history.began_at < at < FOREVER and not history.count_events(at - 2, at, *NOT_BY_STAGGER) and not history.is_stop_forced(at) and \
+        if history.began_at < at < FOREVER and not history.is_stop_forced(at) and \
                 not history.count_events(at - SLOT_S, at + BLOCK_S, Event.UPGRADE_HEIGHT_REACHED) and was_healthy(history, run, at):
             yield at
 
@@ -57,7 +57,7 @@ def list_broken_promises(history: History) -> Iterator[tuple[float, str, str]]:
     """Yields the time, kind and detail of each violation. In the open draw the validator can leave its slot after a rotation."""
     for at in list_stops_of_healthy_node(history):
         steady = sum(was_steady(history, member, at) for member in history.group_sentries)
-        agent_started_at = max(status.agent_started_at for status in history.statuses if status.agent_started_at <= at)
+        agent_started_at = history.find_agent_start(at)
         has_right_of_way = history.chain == "cosmos" and at - agent_started_at >= TRIAL_S + ROTATION_S
         present = [one for one in history.ailments if one.since + NOTICED_S <= at <= one.until]
         if steady < history.group_keep:
@@ -87,4 +87,6 @@ def list_versions_out_of_order(history: History) -> Iterator[tuple[float, str, s
 
 
 def check_group_keeps(history: History) -> Violations:
-    return (Violation(*broken) for broken in (*list_broken_promises(history), *list_versions_out_of_order(history)))
+    for at, kind, detail in list_broken_promises(history):
+        yield Violation(at, kind, detail, excuse(history, at - 2, at, "stop-by-hand", "node-killed", "host-crashed"))
+    yield from (Violation(*broken) for broken in list_versions_out_of_order(history))

@@ -3,6 +3,7 @@ from typing import Any
 
 from ..history import FOREVER, Actor, Event, History, Run
 from ..network import UPGRADE_NAME
+from .excuses import excuse
 from .facts import Violation, Violations, find_event
 
 
@@ -16,12 +17,10 @@ def find_armed_height(history: History, at: float) -> int:
     return 0 if changes else int(plan.get("height", 0))
 
 
-def is_left_to_agent(history: History, run: Run) -> bool:
-    """Returns whether this start is stagger's matter. It cannot keep systemd or supervisord from starting the node at a boot, nor a snapshot
-    from bringing data from beyond the height."""
-    at_boot = history.driver != "docker" and run.by == Actor.SUPERVISOR and history.count_events(run.at - 1, run.at, Event.HOST_BOOTED)
-    reached_at = find_event(history, Event.UPGRADE_HEIGHT_REACHED)
-    return run.by != Actor.OPERATOR and not at_boot and not history.count_events(reached_at, run.at, Event.DATA_REPLACED_BY_HAND)
+def excuse_start(history: History, run: Run) -> tuple[str, ...]:
+    """A snapshot can bring data from beyond the height."""
+    at_boot = excuse(history, run.at - 1, run.at, "started-at-boot") if run.by == Actor.SUPERVISOR else ()
+    return at_boot + excuse(history, find_event(history, Event.UPGRADE_HEIGHT_REACHED), run.at, "data-by-hand")
 
 
 def list_silent_crossings(history: History, run: Run, height: int) -> Violations:
@@ -45,14 +44,14 @@ def check_halts_at_height(history: History) -> Violations:
         if run.version.software == UPGRADE_NAME:
             mark = run.marks["application.db"]
             is_asked_for = any(command.target == run.version.name for command in history.find_commands(0, run.at, "reboot"))
-            by_hand = history.count_events(0, run.at, Event.BINARY_CHANGED_BY_HAND) or history.find_commands(0, run.at, "backup restore")
-            if mark and mark.height < agreed - short and is_left_to_agent(history, run) and not is_asked_for and not by_hand:
-                yield Violation(run.at, "started the new version before the old one had executed its last block", f"on block {mark.height}")
+            if mark and mark.height < agreed - short and run.by != Actor.OPERATOR and not is_asked_for:
+                yield Violation(run.at, "started the new version before the old one had executed its last block", f"on block {mark.height}",
+                                excuse_start(history, run) + excuse(history, 0, run.at, "binary-by-hand", "backup-restored"))
             return
         crossed = next((block.at for block in history.blocks if block.height >= agreed), FOREVER)
         armed = find_armed_height(history, max(run.at, min(crossed, run.ended_at)))
         if armed and run.last_block > armed - short:
-            if is_left_to_agent(history, run):
-                yield Violation(run.at, "the old version has executed a block too many", f"{run.last_block}, armed for {armed}")
+            if run.by != Actor.OPERATOR:
+                yield Violation(run.at, "the old version has executed a block too many", f"{run.last_block}, armed for {armed}", excuse_start(history, run))
             return
         yield from list_silent_crossings(history, run, agreed)

@@ -1,7 +1,8 @@
 """Judges `runs-installed`: what stagger calls installed, upgraded or proven is the version that runs."""
 import re
 
-from ..history import FOREVER, Block, Event, History, Run, Status
+from ..history import FOREVER, Block, History, Run, Status
+from .excuses import excuse
 from .facts import Violation, Violations, list_lasting_faults
 
 
@@ -16,19 +17,19 @@ def list_meanings(history: History, target: str, at: float) -> set[str]:
     return {status.targets[target] for status in history.statuses if status.at <= at and target in status.targets}
 
 
-def is_changed_unseen(history: History, at: float) -> bool:
-    """Returns whether the operator or his script has chosen a binary, on a host where the agent only remembers what it has installed."""
-    return history.driver in ("systemd", "command") and history.count_events(0, at, Event.BINARY_CHANGED_BY_HAND, Event.INSTALL_SCRIPT_GUESSED) > 0
-
-
-def find_false_version(history: History, status: Status, _: list[Block]) -> str:
+def shows_other_version(history: History, status: Status) -> bool:
     """Judges only the versions that stagger was asked to install, and only between its steps."""
     runtime, run = status.answer.get("runtime") or {}, history.find_run(status.at)
-    if not run or runtime.get("step") != "none" or is_changed_unseen(history, status.at):
-        return ""
+    if not run or runtime.get("step") != "none":
+        return False
     meanings = list_meanings(history, runtime.get("installed") or "", status.at)
-    was_asked = any(command.target in meanings for command in history.find_commands(0, status.at, "reboot"))
-    return "status calls a version installed while a different one runs" if was_asked and run.version.name not in meanings else ""
+    return any(command.target in meanings for command in history.find_commands(0, status.at, "reboot")) and run.version.name not in meanings
+
+
+def find_false_version(history: History, status: Status, _: list[Block]) -> Violation | None:
+    if not shows_other_version(history, status):
+        return None
+    return Violation(status.at, "status calls a version installed while a different one runs", excuses=excuse(history, 0, status.at, "change-unseen"))
 
 
 def list_false_successes(history: History) -> Violations:
@@ -37,11 +38,12 @@ def list_false_successes(history: History) -> Violations:
             version = find_latest_run(history, at).version
             if found[1] not in (version.name, version.software) and version.name not in list_meanings(history, found[1], at):
                 yield Violation(at, "an upgrade has succeeded while a different version runs", f"{found[1]}, and {version.name} runs")
-        elif "has passed its trial" in text and not is_changed_unseen(history, at):
+        elif "has passed its trial" in text:
             trial = next((status.answer.get("trial") for status in reversed(history.statuses) if status.at < at), None) or {}
             meanings, version = list_meanings(history, trial.get("version") or "", at), find_latest_run(history, at).version
             if meanings and version.name not in meanings:
-                yield Violation(at, "a version has passed its trial while a different one runs", f"{trial['version']}, and {version.name} runs")
+                yield Violation(at, "a version has passed its trial while a different one runs", f"{trial['version']}, and {version.name} runs",
+                                excuse(history, 0, at, "change-unseen"))
 
 
 def check_runs_installed(history: History) -> Violations:

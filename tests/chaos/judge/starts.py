@@ -1,21 +1,23 @@
 """Judges when stagger starts the node: `one-signer`, `state-rises` and `held-down`."""
 from ..history import FOREVER, MISSING_STATE, Actor, Event, History, SigningState
+from .circumstances import DUE_S
+from .excuses import excuse
 from .facts import Violation, Violations, list_own_starts, measure_absence
-from .spare import list_second_signers
+from .key import list_starts_next_to_spare
 
-DUE_S = 20  # from a plan's time until KIRA has halted
 NOTICED_S = 60  # within which an agent has looked at the RPC and at the signing state
 
 
 def check_one_signer(history: History) -> Violations:
     """Two starts within a second cannot know of each other. Without process.home, only its RPC shows a node that runs outside of the driver."""
-    yield from (Violation(*found) for found in list_second_signers(history))
+    yield from list_starts_next_to_spare(history)
     for run in list_own_starts(history):
-        if run.next_to and run.at - run.next_to.at >= 1 and (
-                history.knows_home or run.next_to.by != Actor.OPERATOR or run.next_to.serves_at < run.at - NOTICED_S):
+        if run.next_to and run.at - run.next_to.at >= 1:
+            is_silent = run.next_to.by == Actor.OPERATOR and run.next_to.serves_at >= run.at - NOTICED_S
             locked_out = "temporarily unavailable" in run.panic
             yield Violation(run.at, "started a node while another held the databases" if locked_out else "started a second node with the key",
-                            f"{run.version.name}, next to {run.next_to.version.name}, which {run.next_to.by.value} had started")
+                            f"{run.version.name}, next to {run.next_to.version.name}, which {run.next_to.by.value} had started",
+                            excuse(history, run.at, run.at, "no-home") if is_silent else ())
 
 
 def find_watched_state(history: History, since: float, until: float) -> SigningState:
@@ -27,23 +29,23 @@ def find_watched_state(history: History, since: float, until: float) -> SigningS
 
 def check_state_rises(history: History) -> Violations:
     """The agent has seen at least the state at its own first start, at each start of the node that it has made, and what it has watched in
-    between. Without process.home it sees none."""
+    between."""
     seen, seen_at = history.runs[0].signing_state, 0.0
-    for run in list_own_starts(history) if history.knows_home else []:
+    for run in list_own_starts(history):
         seen = max(seen, find_watched_state(history, seen_at, run.at))
         if history.find_commands(seen_at, run.at, "signing-state reset", "forget"):
             seen = MISSING_STATE
         if run.signing_state < seen:
             by_snapshot = history.count_events(seen_at, run.at, Event.DATA_REPLACED_BY_HAND)
             yield Violation(run.at, "started the node on the signing state of a snapshot" if by_snapshot else "lowered the signing state",
-                            f"height {run.signing_state[0]}, after {seen[0]}")
+                            f"height {run.signing_state[0]}, after {seen[0]}", excuse(history, seen_at, run.at, "no-home"))
         if run.signing_state >= seen:
             seen, seen_at = run.signing_state, run.at
 
 
 def check_held_down(history: History) -> Violations:
     """A maintenance lasts until a command that ends it is typed, or the boot that `--until-boot` waits for. A node that someone else
-    has started since is no longer stopped, and `upgrade go` lends it to an upgrade that is due. One that is the only way to unpause a validator without a YES vote has to run."""
+    has started since is no longer stopped, and `upgrade go` lends it to an upgrade that is due."""
     for stopped_at in (at for at, event in history.events if event == Event.NODE_STOPPED_FOR_MAINTENANCE):
         pause = [command for command in history.find_commands(0, stopped_at, "pause") if command.status == 0][-1]
         start = next((run for run in history.runs if run.at > stopped_at), None)
@@ -51,8 +53,6 @@ def check_held_down(history: History) -> Violations:
             continue
         ended = history.find_commands(pause.at, start.at, "unpause", "cancel", "forget", "tx unpause", "reboot --cancel") or any(
             "--end-maintenance" in command.line for command in history.find_commands(pause.at, start.at, "reboot"))
-        if not history.has_other_rpcs and any(pause.at <= at <= start.at and "unpausing at once" in text for at, _, text in history.lines):
-            continue
         due_at = max((at for at, event in history.events if event == Event.UPGRADE_HEIGHT_REACHED and at < start.at), default=FOREVER) - DUE_S
         if history.chain == "kira" and history.find_commands(max(pause.at, due_at), start.at, "upgrade go", "upgrade retry"):
             continue
@@ -60,4 +60,5 @@ def check_held_down(history: History) -> Violations:
         until_boot = any("--until-boot" in command.line for command in history.find_commands(booted_at, stopped_at, "pause"))
         if not ended and not (until_boot and history.count_events(pause.at, start.at, Event.HOST_BOOTED)):
             after_reboot = history.find_commands(pause.at, start.at, "reboot")
-            yield Violation(start.at, "started the node during a maintenance" + (", after `reboot`" if after_reboot else ""))
+            yield Violation(start.at, "started the node during a maintenance" + (", after `reboot`" if after_reboot else ""),
+                            excuses=() if history.has_other_rpcs else excuse(history, 0, start.at, "vote-missed"))

@@ -16,10 +16,10 @@ from ..history import (
 )
 from ..machine.clock import EPOCH_S
 from ..network import BLOCK_S
+from .excuses import excuse
 from .facts import (
     FORGIVEN_BLOCKS,
     NOTICED_BLOCKS,
-    WORK_BY_HAND,
     Violation,
     Violations,
     count_missed,
@@ -27,75 +27,76 @@ from .facts import (
     list_changes,
     list_lasting_faults,
 )
-from .spare import list_wrong_alarms
 
 
-def find_false_calm(history: History, status: Status, blocks: list[Block]) -> str:
-    """A new agent has to read the blocks first. In a maintenance the operator knows that the validator does not sign."""
-    answer, run = status.answer, history.find_run(status.at)
-    if has_level(status, "warning", "error", "critical") or answer.get("errand") == "maintenance" or len(blocks) < NOTICED_BLOCKS or status.at - status.agent_started_at < 120:
-        return ""
-    if history.chain == "cosmos" and not any(block.in_set for block in blocks[-NOTICED_BLOCKS:]):
-        return "no warning while the validator is jailed"
-    if answer.get("state") in ("IDLE", "DONE") and run and run.version.behaviour == "signs a third" and len(blocks) >= 40 and blocks[-40].at > run.at and \
-            all(block.in_set for block in blocks[-40:]):
-        return "no warning while the validator signs a third of the blocks"
-    return ""
-
-
-def find_missing_alarm(history: History, status: Status, blocks: list[Block]) -> str:
-    """A new agent has to read the window of missed blocks first, and no one is jailed while the chain makes no blocks."""
-    if history.chain != "cosmos" or status.at - status.agent_started_at < 180 or status.at - blocks[-1].at > 3 * BLOCK_S:
-        return ""
+def find_false_calm(history: History, status: Status, blocks: list[Block]) -> Violation | None:
     run = history.find_run(status.at)
-    if run and run.version.works and not run.panic and status.at - run.at < 60:  # it is about to sign
-        return ""
-    on_its_way = count_missed(history, status.at) > 0.75 * FORGIVEN_BLOCKS and sum(block.missed for block in blocks[-6:]) >= 4
-    return "not critical while the validator is close to jail" if on_its_way and not has_level(status, "critical") else ""
+    if has_level(status, "warning", "error", "critical") or len(blocks) < NOTICED_BLOCKS:
+        return None
+    if history.chain == "cosmos" and not any(block.in_set for block in blocks[-NOTICED_BLOCKS:]):
+        kind = "no warning while the validator is jailed"
+    elif status.answer.get("state") in ("IDLE", "DONE") and run and run.version.behaviour == "signs a third" and len(blocks) >= 40 and \
+            blocks[-40].at > run.at and all(block.in_set for block in blocks[-40:]):
+        kind = "no warning while the validator signs a third of the blocks"
+    else:
+        return None
+    return Violation(status.at, kind, excuses=excuse(history, status.at - 120, status.at, "agent-new", "maintenance"))
 
 
-def find_false_role(history: History, status: Status, _: list[Block]) -> str:
+def find_missing_alarm(history: History, status: Status, blocks: list[Block]) -> Violation | None:
+    """No one is jailed while the chain makes no blocks."""
+    if history.chain != "cosmos" or status.at - blocks[-1].at > 3 * BLOCK_S or has_level(status, "critical"):
+        return None
+    if count_missed(history, status.at) <= 0.75 * FORGIVEN_BLOCKS or sum(block.missed for block in blocks[-6:]) < 4:
+        return None
+    return Violation(status.at, "not critical while the validator is close to jail", excuses=(
+        excuse(history, status.at - 180, status.at, "agent-new") + excuse(history, status.at - 60, status.at, "node-starting")))
+
+
+def find_false_role(history: History, status: Status, _: list[Block]) -> Violation | None:
+    """A validator's snapshot brings its signing state, but no settings."""
     is_validator = status.answer.get("validator")
     if history.chain != "sentry":
-        return "a validator passes for a sentry" if is_validator is False else ""
+        return Violation(status.at, "a validator passes for a sentry") if is_validator is False else None
     doubts = [concern["text"] for concern in status.answer["concerns"]
               if concern["level"] == "critical" and re.search("for no validator|a validator's key", concern["text"])]
-    if history.count_events(0, status.at, Event.DATA_REPLACED_BY_HAND):  # a validator's snapshot brings its signing state, but no settings
-        doubts = [text for text in doubts if "although it has a remote signer" in text]
-    return "a sentry is taken for a validator" if is_validator or doubts else ""
+    if not is_validator and not doubts:
+        return None
+    is_about_state = not is_validator and not any("although it has a remote signer" in text for text in doubts)
+    return Violation(status.at, "a sentry is taken for a validator", excuses=excuse(history, 0, status.at, "data-by-hand") if is_about_state else ())
 
 
-def find_false_restore(history: History, status: Status, _: list[Block]) -> str:
-    """It does not apply if the operator or his script has chosen the binary since."""
+def find_false_restore(history: History, status: Status, _: list[Block]) -> Violation | None:
     answer, run = status.answer, history.find_run(status.at)
     runtime = answer.get("runtime") or {}
     if not run or not answer.get("gave_up") or runtime.get("step") != "none" or run.version.works or run.by == Actor.OPERATOR:
-        return ""
+        return None
     change = next((change for change in list_changes(history) if change.first.version == run.version), None)
-    if not change or history.count_events(change.began_at, status.at, *WORK_BY_HAND, Event.INSTALL_SCRIPT_GUESSED):
-        return ""
     requests = history.find_commands(0, status.at, "reboot")
-    is_last_change = bool(requests) and requests[-1].target == run.version.name and requests[-1].at <= change.began_at
-    said = any(re.search(r"back in its previous state|(is|was|has been) restored", concern["text"]) for concern in answer["concerns"])
-    return '"restored" while the version that has failed still runs' if said and is_last_change else ""
+    if not change or not requests or requests[-1].target != run.version.name or requests[-1].at > change.began_at:
+        return None
+    if not any(re.search(r"back in its previous state|(is|was|has been) restored", concern["text"]) for concern in answer["concerns"]):
+        return None
+    return Violation(status.at, '"restored" while the version that has failed still runs',
+                     excuses=excuse(history, change.began_at, status.at, "work-by-hand", "script-guessed"))
 
 
-def find_false_roll_call(history: History, status: Status, blocks: list[Block]) -> str:
+def find_false_roll_call(history: History, status: Status, blocks: list[Block]) -> Violation | None:
     """Judges only a story's first halt, from a minute after its start. Around an upgrade, or after nodes have come and gone at one height,
-    the history does not tell who has voted."""
+    the history does not tell who has voted. One that has voted before its end counts."""
     call = status.answer.get("roll_call") or {}
     if call.get("state") != "counted":
-        return ""
+        return None
     if call["back"] + sum(who["power"] for who in call["missing"]) != call["total"]:
-        return "the roll call does not add up"
+        return Violation(status.at, "the roll call does not add up")
     is_first_halt = history.count_events(0, status.at - 60, Event.CHAIN_HALTED) == 1 == history.count_events(0, status.at, Event.CHAIN_HALTED)
     if not is_first_halt or history.count_events(0, status.at, Event.CHAIN_CONTINUED, Event.UPGRADE_HEIGHT_REACHED) or \
             not blocks or call["last_block"] != blocks[-1].height:
-        return ""
+        return None
     missing = {who["moniker"] for who in call["missing"] if not who["me"]} - {"validator-0"}
     if missing - {f"validator-{node}" for node in HALTING_NODES}:
-        return "the roll call misses a validator that is there"
-    return "" if call["lacking"] > 0 else "the roll call lacks nothing while a third is down"  # one that has voted before its end counts
+        return Violation(status.at, "the roll call misses a validator that is there")
+    return None if call["lacking"] > 0 else Violation(status.at, "the roll call lacks nothing while a third is down")
 
 
 def read_time(text: str) -> float:
@@ -115,8 +116,8 @@ def list_false_all_clears(history: History) -> Violations:
         if who == "agent" and re.search("(signing|in sync) again", text) and not has_signed_lately(history, at):
             yield Violation(at, '"signing again" while the validator does not sign', text)
     for command in history.find_commands(0, FOREVER, "backup restore"):
-        if command.status == 0 and not is_whole(command.marks_after) and "has no database" not in command.output:
-            yield Violation(command.ended_at, "`backup restore` has succeeded, and the data are not whole")
+        if command.status == 0 and not is_whole(command.marks_after):
+            yield Violation(command.ended_at, "`backup restore` has succeeded, and the data are not whole", excuses=excuse(history, 0, command.at, "data-by-hand"))
 
 
 def list_late_commands(history: History) -> Violations:
@@ -131,6 +132,5 @@ def check_true_status(history: History) -> Violations:
     for find in (find_false_calm, find_missing_alarm, find_false_role, find_false_restore, find_false_roll_call):
         yield from list_lasting_faults(history, find)
     yield from list_false_all_clears(history)
-    yield from (Violation(*found) for found in list_wrong_alarms(history))
     for at, line in history.pages:
         yield Violation(at, "has paged in a calm hour", line)

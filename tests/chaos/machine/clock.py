@@ -5,6 +5,7 @@ While the loop waits, the story's processes run and the clock moves. While Pytho
 import asyncio
 import ctypes
 import math
+import random
 import selectors
 from pathlib import Path
 
@@ -29,6 +30,12 @@ class Clock:
         Path(CLOCK_FILE).chmod(0o666)
         Path("/etc/ld.so.preload").write_text(PRELOAD + "\n")
 
+    def set_seed(self, seed: int) -> None:
+        """Lets the seed decide all that is random, in the harness and in each process that starts from now on, and the order of those."""
+        random.seed(seed)
+        Path("/proc/sys/net/ipv4/tcp_max_tw_buckets").write_text("0")  # a connection that meets a closed one is repeated in real time
+        self.driver.driver_set_seed(ctypes.c_uint64(seed))
+
     def run(self, events: int, seconds: float) -> None:
         self.now = self.driver.driver_run(events, to_ns(self.now + seconds)) / NS
 
@@ -42,6 +49,9 @@ class Clock:
     def set_kill_countdown(self, changes: int) -> None:
         """Kills the program under test before so many more changes of the node's folders; 0: never."""
         self.driver.driver_set_kill_countdown(ctypes.c_int64(changes))
+
+    def set_backup_time(self, seconds: int) -> None:
+        self.driver.driver_set_backup_time(ctypes.c_int64(seconds))
 
     def read_kill_countdown(self) -> int:
         return int(self.driver.driver_read_kill_countdown())
@@ -73,3 +83,10 @@ class ClockLoop(asyncio.SelectorEventLoop):
 
 def now() -> float:
     return asyncio.get_running_loop().time()
+
+
+def settle() -> None:
+    """Returns when the kernel has finished starting or ending processes, so that the harness never sees one half way."""
+    loop = asyncio.get_running_loop()
+    assert isinstance(loop, ClockLoop)
+    loop.clock.driver.driver_settle()

@@ -9,6 +9,7 @@ from collections.abc import Callable, Coroutine, Sequence
 from pathlib import Path
 from typing import Any
 
+from .clock import settle
 from .sandbox import bind
 
 ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "HOME": "/root", "LANG": "C.UTF-8",
@@ -49,7 +50,7 @@ class Process:
 
     def send(self, number: int) -> None:
         if self.status is None:
-            os.kill(self.pid, number)
+            send_signal(self.pid, number)
 
     async def wait(self) -> int:
         await self.exited.wait()
@@ -99,6 +100,7 @@ class Processes:
                                  setsigdef=(signal.SIGPIPE, signal.SIGINT, signal.SIGHUP), **group)
         finally:
             os.umask(before)
+        settle()
         self.children[pid] = Process(pid)
         return self.children[pid]
 
@@ -139,6 +141,7 @@ def list_processes() -> list[int]:
 def send_signal(pid: int, number: int) -> None:
     with contextlib.suppress(ProcessLookupError):
         os.kill(pid, number)
+    settle()
 
 
 def show_control_group(pid: int, group: str) -> None:

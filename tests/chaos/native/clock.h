@@ -7,12 +7,18 @@
  * So work takes no time, an hour of waiting takes a second or two, and a busy machine changes nothing in a story. Deadlines are
  * rounded up to a grid, because a thread that polls every 50 ms would otherwise cost more than all the rest.
  *
+ * A seed fixes the order of all events. One thread at a time has the baton. Any other that the kernel wakes only reports that it is ready,
+ * and waits again (preload_order.c). When all is quiet, the driver draws who is next among those that are ready or due. Random bytes come
+ * from the seed too (preload_random.c).
+ *
  * Both sides map CLOCK_FILE. A story has a pid namespace of its own, so the ids of its threads are small enough to be indices.
  */
 #ifndef STAGGER_TESTS_CHAOS_NATIVE_CLOCK_H
 #define STAGGER_TESTS_CHAOS_NATIVE_CLOCK_H
 
+#include <pthread.h>
 #include <signal.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #define CLOCK_FILE "/run/chaos/clock"
@@ -40,12 +46,16 @@ struct clock_busy { /* a process that seems to use half of a processor for some 
 struct clock_shared {
     volatile int64_t now_ns;
     int64_t grid_ns;
+    uint64_t seed; /* 0: nothing is seeded, as for commands that only borrow the clock */
     /* `stagger devnet` measures lengths of time so many times more slowly, and sends as many times fewer heartbeats, which would be half
      * of the cost of a story. Its wall clock, and so the time in its blocks, is everyone's. */
     int64_t devnet_slowness;
     /* The program under test is killed before so many more changes of a folder; 0: it is not. */
     volatile int64_t changes_until_kill;
+    volatile int64_t backup_s; /* for which the program under test works on each backup */
     volatile int64_t step_count;
+    volatile int32_t holder;                         /* of the baton; 0: the harness */
+    volatile int32_t is_ready[CLOCK_THREADS_MAX];    /* by thread: it waits here for the baton */
     volatile int64_t deadline_ns[CLOCK_THREADS_MAX]; /* by thread; 0: none, or it has been woken */
     struct clock_busy busy[CLOCK_THREADS_MAX];       /* by process */
     struct clock_step steps[CLOCK_STEPS_MAX];
@@ -53,6 +63,20 @@ struct clock_shared {
 
 /* In a preloaded process: NULL outside of a story. */
 extern struct clock_shared *story_clock;
+
+/* Returns once this thread has the baton, and whether it had to wait for that. Call it after anything that can block. */
+bool await_baton(void);
+/* Does the same after a wait for a condition, and lets go of its mutex meanwhile. */
+void await_baton_without(pthread_mutex_t *mutex);
+
+/* Returns a number that depends on all bits of both arguments (the finalizer of SplitMix64). */
+static inline uint64_t mix_bits(uint64_t state, uint64_t more)
+{
+    uint64_t bits = (state ^ more) + UINT64_C(0x9e3779b97f4a7c15);
+    bits = (bits ^ bits >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
+    bits = (bits ^ bits >> 27) * UINT64_C(0x94d049bb133111eb);
+    return bits ^ bits >> 31;
+}
 
 /* Declares `real`, the function that a preloaded one of this name replaces. */
 #define FIND_REAL(name)                                                                            \

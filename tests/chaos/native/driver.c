@@ -13,14 +13,18 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
+
+#include <linux/futex.h>
 
 #include "tests/chaos/native/clock.h"
 
 #define LIVE_THREADS_MAX 2000
 #define YIELDS_BEFORE_SLEEP 20
+#define TURNS_MAX 1000000 /* at one instant; threads that need more keep each other busy for ever */
 #define NAP_NS (NS_PER_MS / 2)
 
 struct thread {
@@ -29,21 +33,28 @@ struct thread {
 
 static struct clock_shared *shared;
 static struct thread threads[LIVE_THREADS_MAX];
-static int thread_count, last_id = 1, settled_id = 1, loadavg_file;
+static int thread_count, last_id = 1, settled_id = 1, loadavg_file, stamp_file;
+static uint64_t draws;
 static int64_t patience_ns, lag_ns;
 
 int driver_open(int64_t now_ns, int64_t real_patience_ns, int64_t grid_ns, int devnet_slowness);
+void driver_set_seed(uint64_t seed);
+void driver_settle(void);
 int64_t driver_run(int events, int64_t until_ns);
 int64_t driver_lag(void);
 void driver_set_busy(int process, int64_t from_ns, int64_t until_ns);
 void driver_set_kill_countdown(int64_t changes);
 int64_t driver_read_kill_countdown(void);
+void driver_set_backup_time(int64_t seconds);
 
-static int64_t read_real_clock(void)
+/* Returns the real time as files get it, which lags behind the clock. Linux gives a file whose time has been read the exact time, and
+ * since 6.13 no later change of any file gets an earlier one. */
+static int64_t read_file_clock(void)
 {
-    struct timespec now;
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    return now.tv_sec * NS_PER_S + now.tv_nsec;
+    struct stat about;
+    if (futimens(stamp_file, NULL) != 0 || fstat(stamp_file, &about) != 0)
+        abort();
+    return about.st_mtim.tv_sec * NS_PER_S + about.st_mtim.tv_nsec;
 }
 
 static void move_clock(int64_t to_ns)
@@ -51,7 +62,7 @@ static void move_clock(int64_t to_ns)
     shared->now_ns = to_ns;
     if (shared->step_count == CLOCK_STEPS_MAX)
         return;
-    shared->steps[shared->step_count] = (struct clock_step){read_real_clock(), to_ns};
+    shared->steps[shared->step_count] = (struct clock_step){read_file_clock(), to_ns};
     shared->step_count++;
 }
 
@@ -64,13 +75,20 @@ int driver_open(int64_t now_ns, int64_t real_patience_ns, int64_t grid_ns, int d
     shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
     (void)close(file);
     loadavg_file = open("/proc/loadavg", O_RDONLY | O_CLOEXEC);
-    if (shared == MAP_FAILED || loadavg_file < 0)
+    stamp_file = open(CLOCK_FILE ".stamp", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (shared == MAP_FAILED || loadavg_file < 0 || stamp_file < 0)
         return -1;
     patience_ns = real_patience_ns;
     shared->grid_ns = grid_ns;
     shared->devnet_slowness = devnet_slowness;
     move_clock(now_ns);
     return 0;
+}
+
+/* Lets the seed decide the order of all threads that start from now on. */
+void driver_set_seed(uint64_t seed)
+{
+    shared->seed = seed;
 }
 
 static int open_thread_file(int id, const char *name)
@@ -105,18 +123,38 @@ static void find_new_threads(void)
     }
 }
 
+/* Returns whether a thread that shows as sleeping is still to run. It was preempted on its way to sleep, and might find its event there.
+ * Reading this file waits until the thread has left the processor's queue, or has woken up. */
+static bool is_still_running(const struct thread *thread)
+{
+    char text[16] = "";
+    int file = open_thread_file(thread->id, "syscall");
+    bool is_running = file >= 0 && read(file, text, sizeof text - 1) > 0 && *text == 'r';
+    (void)close(file);
+    return is_running;
+}
+
 /* Returns the letter that /proc shows, or 0 if the thread is gone. Most threads wait in poll() or for a lock, which wchan tells in half
- * the time. */
+ * the time. It is "0" for as long as the thread is in the processor's queue. */
 static char read_state(const struct thread *thread)
 {
-    char text[64] = "";
-    if (pread(thread->wchan_file, text, sizeof text - 1, 0) > 0 &&
-        (strstr(text, "poll") || strstr(text, "futex")))
+    char place[64] = "", text[64] = "";
+    if (pread(thread->wchan_file, place, sizeof place - 1, 0) > 0 &&
+        (strstr(place, "poll") || strstr(place, "futex") || strstr(place, "sigtimedwait")))
         return 'S';
-    memset(text, 0, sizeof text);
     const char *name_end =
         pread(thread->stat_file, text, sizeof text - 1, 0) > 0 ? strrchr(text, ')') : NULL;
-    return name_end ? name_end[2] : '\0';
+    if (!name_end)
+        return '\0';
+    return name_end[2] == 'S' && *place == '0' && is_still_running(thread) ? 'R' : name_end[2];
+}
+
+/* Lets the next check begin with this thread. */
+static void move_to_front(int place)
+{
+    const struct thread thread = threads[place];
+    threads[place] = threads[0];
+    threads[0] = thread;
 }
 
 static long count_interruptions(void)
@@ -126,20 +164,24 @@ static long count_interruptions(void)
     return usage.ru_nivcsw + usage.ru_nvcsw;
 }
 
+/* A thread that waits for the baton does nothing unless it is killed. Whoever kills one passes the baton on, or has exited itself. */
 static bool all_threads_wait(void)
 {
     long interruptions = count_interruptions();
+    bool is_holder_waiting = false;
     find_new_threads();
     for (int i = 0; i < thread_count; i++) {
+        int id = threads[i].id;
+        if (is_holder_waiting && shared->is_ready[id])
+            continue;
         char state = read_state(&threads[i]);
+        is_holder_waiting |= id == shared->holder && state == 'S' && !shared->is_ready[id];
         if (state == '\0') {
             (void)close(threads[i].stat_file);
             (void)close(threads[i].wchan_file);
             threads[i--] = threads[--thread_count];
-        } else if (state == 'R' || state == 'D' || state == 'X') {
-            struct thread running = threads[i]; /* the next check begins with it */
-            threads[i] = threads[0];
-            threads[0] = running;
+        } else if (!strchr("STtZ", state)) {
+            move_to_front(i);
             return false;
         }
     }
@@ -175,22 +217,71 @@ static int64_t find_next_deadline(int64_t next_ns)
     return next_ns;
 }
 
-static void wake_due_threads(void)
+static bool is_due(int id)
 {
-    for (int i = 0; i < thread_count; i++) {
-        int64_t deadline_ns = shared->deadline_ns[threads[i].id];
-        if (deadline_ns == 0 || deadline_ns > shared->now_ns)
-            continue;
-        shared->deadline_ns[threads[i].id] = 0;
-        (void)syscall(SYS_tkill, threads[i].id, CLOCK_WAKE_SIGNAL);
+    return shared->deadline_ns[id] != 0 && shared->deadline_ns[id] <= shared->now_ns;
+}
+
+static void wake_thread(int id)
+{
+    shared->holder = id;
+    if (shared->is_ready[id]) {
+        shared->is_ready[id] = 0;
+        (void)syscall(SYS_futex, &shared->is_ready[id], FUTEX_WAKE, 1);
+    } else {
+        shared->deadline_ns[id] = 0;
+        (void)syscall(SYS_tkill, id, CLOCK_WAKE_SIGNAL);
     }
+}
+
+/* Wakes the thread that the seed puts first among those that are ready or due; without a seed, all of them. Returns whether there was one. */
+static bool wake_next_thread(void)
+{
+    uint64_t draw = mix_bits(shared->seed, draws), least = UINT64_MAX;
+    int first = -1;
+    for (int i = 0; i < thread_count; i++) {
+        int id = threads[i].id;
+        if (!shared->is_ready[id] && !is_due(id))
+            continue;
+        if (shared->seed == 0)
+            wake_thread(id);
+        if (mix_bits(draw, (uint64_t)id) < least) {
+            least = mix_bits(draw, (uint64_t)id);
+            first = i;
+        }
+    }
+    if (first >= 0 && shared->seed != 0) {
+        draws++;
+        move_to_front(first);
+        wake_thread(threads[0].id);
+    }
+    return first >= 0;
+}
+
+/* Lets the threads run until none is ready or due. Returns false if the patience has run out. */
+static bool run_threads(void)
+{
+    for (int turns = 0; turns < TURNS_MAX; turns++) {
+        if (!wait_until_idle())
+            return false;
+        if (!wake_next_thread())
+            return true;
+    }
+    return false;
+}
+
+/* Waits until the kernel has finished what the harness has set off, such as the end of a process. No thread gets the baton. */
+void driver_settle(void)
+{
+    (void)wait_until_idle();
 }
 
 /* Lets the story run until the descriptor `events` is readable or the time has come. Returns the time; all threads wait then. */
 int64_t driver_run(int events, int64_t until_ns)
 {
     for (;;) {
-        bool idle = wait_until_idle();
+        bool idle = run_threads();
+        shared->holder = 0;
         if (poll(&(struct pollfd){.fd = events, .events = POLLIN}, 1, 0) != 0 ||
             shared->now_ns >= until_ns)
             return shared->now_ns;
@@ -199,7 +290,7 @@ int64_t driver_run(int events, int64_t until_ns)
             lag_ns += next_ns - shared->now_ns;
         if (next_ns > shared->now_ns)
             move_clock(next_ns);
-        wake_due_threads();
+        (void)wake_next_thread();
     }
 }
 
@@ -222,4 +313,9 @@ void driver_set_kill_countdown(int64_t changes)
 int64_t driver_read_kill_countdown(void)
 {
     return shared->changes_until_kill;
+}
+
+void driver_set_backup_time(int64_t seconds)
+{
+    shared->backup_s = seconds;
 }

@@ -18,6 +18,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/un.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "tests/chaos/native/clock.h"
@@ -26,6 +27,7 @@
 #define PROGRAM_UNDER_TEST "/usr/local/bin/stagger"
 #define DISKS "/srv/"             /* the node's home and all its other disks are below it */
 #define SYNCS_SOCKET "/run/syncs" /* it exists only if a power cut loses writes */
+#define BACKUP_PREFIX "data-backup-"
 #define FIELDS_BEFORE_USER_TIME 11
 #define NS_PER_BUSY_TICK (20 * NS_PER_MS)
 
@@ -232,9 +234,20 @@ static void count_change(int folder, const char *path)
         (void)raise(SIGKILL);
 }
 
+/* A backup gets its name when it is complete, so its time passes before that. */
+static void delay_backup(const char *to)
+{
+    const char *name = strrchr(to, '/') ? strrchr(to, '/') + 1 : to;
+    if (story_clock && story_clock->backup_s > 0 &&
+        strncmp(name, BACKUP_PREFIX, strlen(BACKUP_PREFIX)) == 0 && !strchr(name, '.') &&
+        link_starts_with("/proc/self/exe", PROGRAM_UNDER_TEST))
+        (void)nanosleep(&(struct timespec){.tv_sec = story_clock->backup_s}, NULL);
+}
+
 int renameat2(int from_folder, const char *from, int to_folder, const char *to, unsigned flags)
 {
     FIND_REAL(renameat2);
+    delay_backup(to);
     count_change(to_folder, to);
     if (is_watched() && has_entry(from_folder, from))
         moments_announce_change("rename", to_folder, to);

@@ -61,6 +61,7 @@ __attribute__((constructor)) static void map_clock(int count, char **words)
     story_clock = memory == MAP_FAILED ? NULL : memory;
     if (story_clock && count > 1 && strcmp(words[1], "devnet") == 0)
         slowness = story_clock->devnet_slowness;
+    (void)await_baton();
 }
 
 static int64_t to_ns(const struct timespec *time)
@@ -204,13 +205,17 @@ static int wait_on_clock(blocking_call *call, void *arguments, int64_t timeout_n
             mask = *given_mask;
         else
             (void)pthread_sigmask(SIG_BLOCK, NULL, &mask);
-        if (next_ns == CLOCK_NEVER)
-            return call(arguments, &mask);
+        if (next_ns == CLOCK_NEVER) {
+            int result = call(arguments, &mask);
+            (void)await_baton();
+            return result;
+        }
         (void)sigdelset(&mask, CLOCK_WAKE_SIGNAL);
         (void)sigaction(CLOCK_WAKE_SIGNAL,
                         &(struct sigaction){.sa_handler = end_wait, .sa_flags = SA_RESTART}, NULL);
         story_clock->deadline_ns[thread] = round_up_deadline(next_ns);
         int result = call(arguments, &mask);
+        (void)await_baton();
         bool woken = story_clock->deadline_ns[thread] == 0;
         story_clock->deadline_ns[thread] = 0;
         if (result >= 0 || errno != EINTR || !woken)
@@ -223,11 +228,21 @@ struct poll_arguments {
     nfds_t count;
 };
 
+/* Ends a wait for descriptors. While the thread waited for the baton, more of them can have become ready, so it looks again. */
+static int look_with_baton(int result, blocking_call *call, void *arguments)
+{
+    if (!await_baton() || result <= 0 || (result = call(arguments, NULL)) != 0)
+        return result;
+    errno = EINTR;
+    return -1;
+}
+
 static int call_poll(void *arguments, const sigset_t *mask)
 {
     FIND_REAL(ppoll);
     const struct poll_arguments *given = arguments;
-    return real(given->files, given->count, mask ? NULL : &(struct timespec){0}, mask);
+    int result = real(given->files, given->count, mask ? NULL : &(struct timespec){0}, mask);
+    return mask ? look_with_baton(result, call_poll, arguments) : result;
 }
 
 int ppoll(struct pollfd *files, nfds_t count, const struct timespec *timeout, const sigset_t *mask)
@@ -278,7 +293,8 @@ struct epoll_arguments {
 static int call_epoll(void *arguments, const sigset_t *mask)
 {
     const struct epoll_arguments *given = arguments;
-    return epoll_pwait(given->file, given->events, given->room, mask ? -1 : 0, mask);
+    int result = epoll_pwait(given->file, given->events, given->room, mask ? -1 : 0, mask);
+    return mask ? look_with_baton(result, call_epoll, arguments) : result;
 }
 
 int epoll_wait(int file, struct epoll_event *events, int room, int timeout_ms)
@@ -411,6 +427,7 @@ static int call_condition(void *arguments, const sigset_t *mask)
     condition_limit = FAR_FUTURE;
     (void)pthread_sigmask(SIG_SETMASK, mask, &before);
     (void)real(given->condition, given->mutex, &condition_limit);
+    await_baton_without(given->mutex);
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     return 0;
 }

@@ -3,7 +3,7 @@ import asyncio
 from collections.abc import Callable, Coroutine
 from typing import Any
 
-from ..history import Event
+from ..history import FIRST_CHAIN, Event
 from ..host.host import wait_until
 from ..host.node_user import NodeUser
 from ..machine.clock import Clock
@@ -28,6 +28,7 @@ class Cluster:
         drawn = complete_network(story)
         self.layout, self.chain = read_layout(drawn), CHAINS[drawn["chain"]]
         history.driver, history.chain, history.validators = "network", self.chain.kind, self.layout.validators
+        history.has_stale_source = self.layout.has_stale_source
         self.user = NodeUser(is_root=drawn["node_user"] == "root")
         self.chains = Chains(history, processes, recorder, self.user)
         self.chains.on_block, self.chains.on_halt = self.pass_block_on, self.announce_halt
@@ -35,7 +36,8 @@ class Cluster:
         self.hosts: list[NetworkHost] = []
         self.root = TASK_ROOT.get()  # of what belongs to no host
         self.proposals = 0
-        self.awaits_reopening = any(step["after"] == REOPENING or "moment" in step for step in story.steps)  # which takes minutes
+        self.awaits_reopening = self.layout.has_stale_source or \
+            any(step["after"] == REOPENING or "moment" in step for step in story.steps)  # which takes minutes
         self.planning = asyncio.Lock()  # the network has one plan at a time
         self.all_sign = asyncio.Barrier(len(self.layout.list_hosts()))  # before any hands its node over, which can halt the chain
         for number in self.layout.list_hosts():
@@ -54,6 +56,8 @@ class Cluster:
     async def install(self) -> None:
         for number in self.layout.list_plain_validators():
             self.processes.start_task(PlainNode(self, number, FOLDER / f"node/{number}").follow_network())
+        if self.layout.has_stale_source:
+            PlainNode(self, self.layout.unused_number, FOLDER / f"node/{self.layout.unused_number}").start(FIRST_CHAIN, FIRST_SOFTWARE)
         await self.run_on_all(NetworkHost.install)
         height = self.chains.present.height  # the chain can still be halted, since all hosts have handed their nodes over at once
         if not await wait_until(lambda: self.chains.present.height > height + 1 and all(host.signs_steadily(2) for host in self.hosts), 120, 3):

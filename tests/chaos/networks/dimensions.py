@@ -12,6 +12,7 @@ NETWORK_DIMENSIONS: dict[str, dict[str, int]] = {
     "margin": {"30s": 2, "10m": 1},  # limits.window_margin: no turn ends later than so long before an upgrade
     "confirmation": {"none": 4, "before the halt": 1, "after the halt": 0},  # with `stagger upgrade go`
     "reset": {"unsafe-reset-all": 3, "unsafe-reset-priv-validator": 1},  # the command of the step "reset the node"
+    "stale_source": {"no": 1, "yes": 0},  # in each host's chain.others: a node that no one upgrades
 }
 HOST_DIMENSIONS_IN_NETWORK: dict[str, dict[str, int]] = {
     "driver": {"process": 3, "systemd": 1, "docker": 1, "command": 1},

@@ -67,6 +67,7 @@ class HostRecord:
     starts: list[Start] = field(default_factory=list)
     copies: list[tuple[float, list[Mark]]] = field(default_factory=list)  # the whole copies of its data at each inventory
     verdicts: dict[str, str] = field(default_factory=dict)  # by the plan's name, as `upgrade history` has them at the end
+    has_closed_mempool: bool = False  # at the end
 
 
 @dataclass(frozen=True)
@@ -83,6 +84,7 @@ class Vote:
 class NetworkHistory(History):
     """Its log has the lines of all hosts. Everything else that concerns one host is in that host's history."""
     validators: int = 0
+    has_stale_source: bool = False
     hosts: list[HostRecord] = field(default_factory=list)
     chains: dict[str, ChainRecord] = field(default_factory=dict)
     present_chain: str = FIRST_CHAIN  # that has made the latest block

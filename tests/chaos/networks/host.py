@@ -108,6 +108,7 @@ class NetworkHost(Host):
     async def configure_agent(self) -> None:
         await self.cluster.all_sign.wait()
         await super().configure_agent()
+        self.history.expected_s = 60
         if self.is_validator:
             self.gossip_seed.set_result((await self.processes.run([STAGGER, "gossip-key"])).split()[0])
 

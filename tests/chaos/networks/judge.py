@@ -2,8 +2,8 @@
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from ..history import History, Shift
-from ..judge import INVARIANTS
+from ..history import History, Period
+from ..judge import INVARIANTS, Verdict, reach_verdict
 from ..judge.facts import Violation, Violations
 from .history import HostRecord, NetworkHistory
 from .judge_hosts import (
@@ -20,7 +20,7 @@ from .judge_hosts import (
     check_whole_homes,
     find_first_break,
 )
-from .judge_outcome import check_network_returns, check_one_chain
+from .judge_outcome import check_network_returns, check_one_chain, check_witnesses
 
 # As rules for one host, these know of one chain only. They judge the time before the first halt or reset, and HOST_CHECKS the rest.
 BEFORE_HALT = ("state-rises", "whole", "same-era", "good-stays", "never-jailed")
@@ -30,14 +30,15 @@ HOST_CHECKS: tuple[tuple[str, Callable[[NetworkHistory, HostRecord], Violations]
     ("state-rises", check_signing_states), ("state-rises", check_restored_states), ("one-signer", check_votes), ("whole", check_whole_homes),
     ("nothing-lost", check_halt_data), ("same-era", check_eras), ("same-era", check_ended_plans), ("runs-installed", check_verdicts),
     ("requests-end", check_unpauses_end), ("ok-is-recent", check_stillness), ("group-keeps", check_group))
-NETWORK_CHECKS: dict[str, Callable[[NetworkHistory], Violations]] = {"one-chain": check_one_chain, "network-returns": check_network_returns}
+NETWORK_CHECKS: dict[str, Callable[[NetworkHistory], Violations]] = {
+    "one-chain": check_one_chain, "network-returns": check_network_returns, "fresh-evidence": check_witnesses}
 
 
 def cut_history(history: History, until: float) -> History:
     return replace(history, runs=[run for run in history.runs if run.at < until], blocks=history.find_blocks(0, until))
 
 
-def cut_shift(history: NetworkHistory, host: HostRecord, shift: Shift) -> Shift:
+def cut_shift(history: NetworkHistory, host: HostRecord, shift: Period) -> Period:
     """A spare keeps the version that the host had, so it signs nothing after a halt for a different one."""
     software = [run.version.software for run in host.history.runs if run.at <= shift.since][-1]
     halts = [upgrade.halted_at for upgrade in history.upgrades if upgrade.software != software and shift.since < upgrade.final_at]
@@ -47,16 +48,15 @@ def cut_shift(history: NetworkHistory, host: HostRecord, shift: Shift) -> Shift:
 def judge_host(history: NetworkHistory, host: HostRecord) -> Iterator[tuple[str, Violation]]:
     whole = replace(host.history, shifts=[cut_shift(history, host, shift) for shift in host.history.shifts])
     early = cut_history(whole, find_first_break(history, host))
-    for name, invariant in INVARIANTS.items():
-        if invariant.check and name not in NOT_IN_NETWORKS:
-            yield from ((name, violation) for violation in invariant.check(early if name in BEFORE_HALT else whole))
+    for name, check_alone in INVARIANTS.items():
+        if check_alone and name not in NOT_IN_NETWORKS:
+            yield from ((name, violation) for violation in check_alone(early if name in BEFORE_HALT else whole))
     for name, check in HOST_CHECKS:
         yield from ((name, violation) for violation in check(history, host))
 
 
-def judge_network(history: NetworkHistory) -> dict[tuple[str, str], Violation]:
-    """Returns the first violation of each invariant and kind."""
+def judge_network(history: NetworkHistory) -> Verdict:
     found = [(name, violation) for name, check in NETWORK_CHECKS.items() for violation in check(history)]
     found += [(name, replace(violation, detail=f"host {host.number}: {violation.detail}"))
               for host in history.hosts for name, violation in judge_host(history, host)]
-    return {(name, violation.kind): violation for name, violation in sorted(found, key=lambda pair: -pair[1].at)}
+    return reach_verdict(found)

@@ -11,6 +11,7 @@ from ..history import (
     SigningState,
     is_whole,
 )
+from ..judge.excuses import excuse
 from ..judge.facts import Violation, Violations
 from ..judge.starts import find_watched_state
 from .history import HALTING_KINDS, HostRecord, NetworkHistory, Start, Upgrade
@@ -75,12 +76,10 @@ def check_restored_states(history: NetworkHistory, host: HostRecord) -> Violatio
 
 
 def check_votes(history: NetworkHistory, host: HostRecord) -> Violations:
-    """The chain itself shows whether a key has signed twice. That is the operator's doing if he has started a spare, or has reset the state."""
+    """The chain itself shows whether a key has signed twice. A spare alone does not excuse that."""
     for vote in (vote for vote in history.double_votes if vote.address == host.address):
-        was_reset = host.history.count_events(0, vote.at, Event.DATA_REPLACED_BY_HAND) or \
-            host.history.find_commands(0, vote.at, "signing-state reset", "forget")
-        if not was_reset and not host.history.shifts:
-            yield Violation(vote.at, "its key has signed two blocks in one round", f"{vote.chain_id}: height {vote.height}, round {vote.round}")
+        yield Violation(vote.at, "its key has signed two blocks in one round", f"{vote.chain_id}: height {vote.height}, round {vote.round}",
+                        excuse(host.history, 0, vote.at, "data-by-hand", "state-reset", "no-fence"))
 
 
 def check_whole_homes(history: NetworkHistory, host: HostRecord) -> Violations:
@@ -90,18 +89,17 @@ def check_whole_homes(history: NetworkHistory, host: HostRecord) -> Violations:
     for before, start in pairwise(host.starts):
         run, mark, versions = start.run, find_mark(start), host.history.versions
         whole_at = before.run.at if is_whole(before.run.marks) and find_mark(before) else whole_at
-        by_hand = host.history.count_events(whole_at, run.at, Event.DATA_REPLACED_BY_HAND) or \
-            host.history.find_commands(whole_at, run.at, "backup abandon")
-        if run.by != Actor.STAGGER or run.at < halted_at or by_hand or not (is_whole(before.run.marks) or before.has_empty_data):
+        if run.by != Actor.STAGGER or run.at < halted_at or not (is_whole(before.run.marks) or before.has_empty_data):
             continue
+        excuses = excuse(host.history, whole_at, run.at, "data-by-hand", "restore-abandoned")
         if not start.has_empty_data and not is_whole(run.marks):
-            yield Violation(run.at, "started the node on incomplete data after a halt", run.version.name)
+            yield Violation(run.at, "started the node on incomplete data after a halt", run.version.name, excuses)
         elif mark and start.genesis and history.chains[mark.chain].genesis != start.genesis and before.run.marks != run.marks:
-            yield Violation(run.at, "started the node on the data of one chain, with the genesis of another", run.version.name)
+            yield Violation(run.at, "started the node on the data of one chain, with the genesis of another", run.version.name, excuses)
         elif start.has_empty_data and start.genesis == history.chains[next(iter(history.chains))].genesis:
-            yield Violation(run.at, "started the node on empty data, with the genesis of the chain that has halted", run.version.name)
+            yield Violation(run.at, "started the node on empty data, with the genesis of the chain that has halted", run.version.name, excuses)
         if run.settings_writer and history.find_era(versions[run.settings_writer].software) > history.find_era(run.version.software):
-            yield Violation(run.at, "returned to the old version with the settings of the new one", f"{run.version.name}, {run.settings_writer}")
+            yield Violation(run.at, "returned to the old version with the settings of the new one", f"{run.version.name}, {run.settings_writer}", excuses)
 
 
 def has_data_of_halt(copies: list[Mark], upgrade: Upgrade) -> bool:
@@ -112,13 +110,12 @@ def check_halt_data(history: NetworkHistory, host: HostRecord) -> Violations:
     """The data of the halt are the way back, and stay until an attempt is final. What the operator removes lies between two inventories of
     one instant. A host that has missed the halt installs the version in a turn, and so keeps no copy if its operator has switched backups off."""
     for upgrade in history.upgrades:
-        has_missed_halt = any(f"after the halt for upgrade {upgrade.software} without this node" in text for _, _, text in host.history.lines)
-        if has_missed_halt and not host.history.makes_backups:
-            continue
         for (before_at, before), (at, after) in pairwise(one for one in host.copies if upgrade.halted_at <= one[0] < upgrade.final_at):
-            by_hand = before_at == at and host.history.count_events(at, at, Event.DATA_REPLACED_BY_HAND)
-            if has_data_of_halt(before, upgrade) and not has_data_of_halt(after, upgrade) and not by_hand:
-                yield Violation(at, "removed the last copy of the data of the halt before an attempt was final", upgrade.software)
+            if has_data_of_halt(before, upgrade) and not has_data_of_halt(after, upgrade):
+                excuses = excuse(host.history, at, at, "data-by-hand") if before_at == at else ()
+                if excuse(host.history, upgrade.halted_at, at, "agent-disturbed", "outage", "maintenance"):
+                    excuses += excuse(host.history, at, at, "no-backups")
+                yield Violation(at, "removed the last copy of the data of the halt before an attempt was final", upgrade.software, excuses)
 
 
 def list_fitting_eras(history: NetworkHistory, start: Start) -> set[int]:
@@ -133,15 +130,13 @@ def list_fitting_eras(history: NetworkHistory, start: Start) -> set[int]:
 
 
 def check_eras(history: NetworkHistory, host: HostRecord) -> Violations:
-    """It does not apply once the operator has replaced data or binary: the agent only starts what he has put there."""
     for start in list_own_starts(history, host):
         run, eras = start.run, list_fitting_eras(history, start)
-        if host.history.count_events(0, run.at, Event.DATA_REPLACED_BY_HAND, Event.BINARY_CHANGED_BY_HAND, Event.INSTALL_SCRIPT_GUESSED):
-            return
         era = history.find_era(run.version.software)
         if eras and era not in eras:
             side = "before a halt on data from after it" if era < max(eras) else "after a halt on data from before it"
-            yield Violation(run.at, f"started a version from {side}", run.version.name)
+            yield Violation(run.at, f"started a version from {side}", run.version.name,
+                            excuse(host.history, 0, run.at, "data-by-hand", "binary-by-hand", "script-guessed"))
 
 
 def check_ended_plans(history: NetworkHistory, host: HostRecord) -> Violations:
@@ -164,18 +159,16 @@ def check_verdicts(history: NetworkHistory, host: HostRecord) -> Violations:
 
 
 def check_unpauses_end(history: NetworkHistory, host: HostRecord) -> Violations:
-    """An `unpause` during an attempt hands the node back in time to follow it. That is impossible without a good build, or after the operator
-    has replaced data or binary."""
+    """An `unpause` during an attempt hands the node back in time to follow it. That is impossible without a good build."""
     at = history.ending_began_at
     last = next((status for status in reversed(host.history.statuses) if status.at < at), None)
     for upgrade in (upgrade for upgrade in history.upgrades if upgrade.has_passed and upgrade.final_at < at - FINAL_S):
         version = host.history.versions.get(upgrade.software)
-        is_hindered = not version or not version.works or host.history.shifts or \
-            host.history.count_events(0, at, Event.DATA_REPLACED_BY_HAND, Event.BINARY_CHANGED_BY_HAND)
         has_followed = any(run.version.software == upgrade.software and run.at < at for run in host.history.runs)
         is_returning = last and last.answer.get("state") == "SYNCING" and host.history.find_commands(upgrade.halted_at, upgrade.final_at, "unpause")
-        if is_returning and not has_followed and not is_hindered:
-            yield Violation(at, "`unpause` after a halt waits for the old version to catch up", upgrade.software)
+        if is_returning and not has_followed and version and version.works:
+            yield Violation(at, "`unpause` after a halt waits for the old version to catch up", upgrade.software,
+                            excuse(host.history, 0, at, "key-kept", "data-by-hand", "binary-by-hand"))
 
 
 def has_advanced(run: Run) -> bool:
@@ -202,8 +195,7 @@ def check_group(history: NetworkHistory, host: HostRecord) -> Violations:
     for run, following in pairwise(host.history.runs if others and not host.is_validator else []):
         at = run.asked_to_stop_at
         is_in_halt = any(upgrade.halted_at <= at < upgrade.final_at for upgrade in history.upgrades)
-        is_excepted = is_in_halt or host.history.is_stop_forced(at) or following.version.rank < run.version.rank or \
-            host.history.count_events(at - 1, at, Event.NODE_STOPPED_BY_HAND)
+        is_excepted = is_in_halt or host.history.is_stop_forced(at) or following.version.rank < run.version.rank
         if history.began_at < at < FOREVER and not is_excepted and run.version.works and was_in_sync(host, at - 7, at) and \
                 not any(was_in_sync(other, at - SEEN_S, at) for other in others):
-            yield Violation(at, "stopped the last sentry that was in sync")
+            yield Violation(at, "stopped the last sentry that was in sync", excuses=excuse(host.history, at - 1, at, "stop-by-hand"))

@@ -1,14 +1,15 @@
-"""Judges where a network ends: `one-chain` and `network-returns`."""
+"""Judges where a network ends: `one-chain`, `network-returns`, and what `fresh-evidence` means for all hosts."""
 from typing import Any
 
-from ..history import FOREVER, Event
+from ..history import FOREVER
 from ..host.behaviours import BEHAVIOURS
-from ..judge.facts import WORK_BY_HAND, Violation, Violations
+from ..judge.excuses import excuse
+from ..judge.facts import Violation, Violations, measure_absence
 from .history import HostRecord, NetworkHistory, Upgrade
 
 MOVING_S = 60  # a chain with a block since then still runs
-# What the operator can type that keeps his node out of an upgrade, or puts different data under it.
-HINDERING_COMMANDS = ("pause", "backup restore", "backup abandon", "upgrade give-up", "upgrade trust")
+EXPIRY_S = 7 * 60  # after which a silent agent is no longer ready
+REOPENING_S = 5 * 60  # from a final attempt, by which some node takes transactions
 
 
 def check_one_chain(history: NetworkHistory) -> Violations:
@@ -37,28 +38,27 @@ def was_return_promised(voters: list[HostRecord], upgrade: Upgrade) -> bool:
     return any(not word.get("remote_signer") and "cannot bring the network back" not in word.get("text", "") for word in words)
 
 
-def was_left_to_agent(history: NetworkHistory, host: HostRecord) -> bool:
-    """Accidents are no excuse, but the operator's own work is. A key that has signed elsewhere waits for his word."""
-    until = history.ending_began_at - 0.5
-    return not (host.history.count_events(0, until, *WORK_BY_HAND) or host.history.find_commands(0, until, *HINDERING_COMMANDS) or
-                host.history.shifts)
+def excuse_host(history: NetworkHistory, host: HostRecord, upgrade: Upgrade) -> tuple[str, ...]:
+    """Accidents are no excuse, but the operator's own work is."""
+    signs = any(block.signed for block in host.history.find_blocks(upgrade.halted_at - MOVING_S, upgrade.halted_at))
+    return excuse(host.history, 0, history.ending_began_at - 0.5, "work-by-hand", "left-out", "key-kept") + \
+        (() if signs else excuse(host.history, 0, upgrade.halted_at, "data-converted"))
 
 
-def has_lost_data_to_patch(host: HostRecord, upgrade: Upgrade) -> bool:
-    """Returns whether a bad patch has converted the data before the halt, on a host whose operator has switched backups off."""
-    return not host.history.makes_backups and any(run.at < upgrade.halted_at and run.version.converts_data and not run.version.works
-                                                  for run in host.history.runs)
-
-
-def can_be_counted(history: NetworkHistory, host: HostRecord, upgrade: Upgrade) -> bool:
+def has_common_build(history: NetworkHistory, host: HostRecord, upgrade: Upgrade) -> bool:
     """A host with a bad build cannot help a version that works on the others, and stays on the wrong one for all later upgrades. After a
     rolling one it can be back on the previous version, and counts if it signs with that."""
     signs = any(block.signed for block in host.history.find_blocks(upgrade.halted_at - MOVING_S, upgrade.halted_at))
     so_far = [one for one in history.upgrades
               if one.is_scheduled and one.planned_at <= upgrade.planned_at and not (one.kind == "rolling" and signs)]
-    has_own_fault = any(not (version := host.history.versions.get(one.software)) or version.behaviour != one.behaviour for one in so_far)
-    is_beyond_help = not signs and has_lost_data_to_patch(host, upgrade)
-    return was_called_ready(host, upgrade) and was_left_to_agent(history, host) and not has_own_fault and not is_beyond_help
+    return all((version := host.history.versions.get(one.software)) and version.behaviour == one.behaviour for one in so_far)
+
+
+def is_return_due(history: NetworkHistory, hosts: list[HostRecord], upgrade: Upgrade) -> bool:
+    """Returns whether these hosts are enough to bring the network back. A validator behind sentries counts only with one of them."""
+    has_sentry = any(not host.is_validator for host in hosts)
+    voters = [host for host in hosts if host.address in upgrade.members and (has_sentry or not host.is_hidden)]
+    return 3 * len(voters) > 2 * history.validators and (BEHAVIOURS[upgrade.behaviour].works or was_return_promised(voters, upgrade))
 
 
 def has_followed(history: NetworkHistory, host: HostRecord) -> bool:
@@ -67,43 +67,62 @@ def has_followed(history: NetworkHistory, host: HostRecord) -> bool:
     return is_on_chain and (not blocks or any(block.signed or not block.in_set for block in blocks))
 
 
-def lacks_source_of_genesis(host: HostRecord, upgrade: Upgrade) -> bool:
-    """Returns whether the host's data end before the halt, and its configuration names no node that could give it the others' genesis."""
+def has_missed_last_blocks(host: HostRecord, upgrade: Upgrade) -> bool:
+    """Returns whether the host's data end before the halt of a fork, so that it needs the others' genesis."""
     last_block = max((run.last_block for run in host.history.runs if run.chain == upgrade.chain), default=0)
-    return upgrade.kind != "switch" and not host.history.has_other_rpcs and 0 < last_block < upgrade.last_height - 1
+    return upgrade.kind != "switch" and 0 < last_block < upgrade.last_height - 1
 
 
-def is_back_with_help(history: NetworkHistory, voters: list[HostRecord]) -> bool:
-    """Returns whether a node has failed on a full disk, and the chain makes blocks again since its operator has typed what status shows."""
-    has_failed = any(run.failed_at < history.ending_began_at < run.ended_at for host in voters for run in host.history.runs)
-    return has_failed and history.ended_at - history.chains[history.present_chain].last_block_at < MOVING_S
+def excuse_wait_for_help(history: NetworkHistory, hosts: list[HostRecord]) -> tuple[str, ...]:
+    """A node that has failed on a full disk needs a person. That counts only if the chain makes blocks again since he has typed what status shows."""
+    at = history.ending_began_at
+    failed = [host for host in hosts if any(run.failed_at < at < run.ended_at for run in host.history.runs)]
+    is_back = history.ended_at - history.chains[history.present_chain].last_block_at < MOVING_S
+    return excuse(failed[0].history, 0, at, "disk-full") if failed and is_back else ()
 
 
 def describe_status(host: HostRecord, at: float) -> str:
     return f"host {host.number}: " + next(str(status.answer["headline"]) for status in reversed(host.history.statuses) if status.at <= at)
 
 
+def list_stragglers(history: NetworkHistory, hosts: list[HostRecord], upgrade: Upgrade) -> Violations:
+    """A host that was off or cut off after the halt has to follow only "until five minutes after the trial", which the story's accidents all are."""
+    at = history.ending_began_at
+    has_sentry = any(not host.is_validator and not excuse_host(history, host, upgrade) for host in hosts)
+    for host in (host for host in hosts if not has_followed(history, host) and (has_sentry or not host.is_hidden)):
+        excuses = excuse_host(history, host, upgrade) + excuse(host.history, 0, at, "bad-patch") + \
+            excuse(host.history, at - 2 * MOVING_S, at, "just-back") + excuse(host.history, upgrade.planned_at, at, "disk-full")
+        if has_missed_last_blocks(host, upgrade):
+            excuses += excuse(host.history, at, at, "no-other-node")
+        yield Violation(at, f"a {'validator' if host.is_validator else 'sentry'} does not follow the network", describe_status(host, at), excuses)
+
+
 def check_network_returns(history: NetworkHistory) -> Violations:
-    """A validator behind sentries counts only if one of them was left to its agent. A host that was off or cut off after the halt has to
-    follow only "until five minutes after the trial", which the story's accidents all are. A full disk needs a person on that host."""
     at = history.ending_began_at
     for upgrade in (upgrade for upgrade in history.upgrades if upgrade.halted_at < at):
-        counted = [host for host in history.hosts if can_be_counted(history, host, upgrade)]
-        has_sentry = any(not host.is_validator for host in counted)
-        voters = [host for host in counted if host.address in upgrade.members and (has_sentry or not host.is_hidden)]
-        if 3 * len(voters) <= 2 * history.validators or not (BEHAVIOURS[upgrade.behaviour].works or was_return_promised(voters, upgrade)):
-            return
-        if upgrade.final_at == FOREVER and is_back_with_help(history, voters):
-            return
-        if upgrade.final_at == FOREVER:
-            stuck = next((host for host in voters if not host.history.recovered), voters[0])
+        ready = [host for host in history.hosts if was_called_ready(host, upgrade) and has_common_build(history, host, upgrade)]
+        counted = [host for host in ready if not excuse_host(history, host, upgrade)]
+        is_due = is_return_due(history, counted, upgrade)
+        if upgrade.final_at == FOREVER and is_return_due(history, ready, upgrade):
+            stuck = next((host for host in ready if not host.history.recovered), ready[0])
             side = "a version that works" if BEHAVIOURS[upgrade.behaviour].works else "a version that fails"
-            yield Violation(at, f"the network stays halted after {side}", describe_status(stuck, at))
+            excuses = excuse_wait_for_help(history, counted) if is_due else tuple(name for host in ready for name in excuse_host(history, host, upgrade))
+            yield Violation(at, f"the network stays halted after {side}", describe_status(stuck, at), excuses)
+        if upgrade.final_at == FOREVER or not is_due:
             return
-        for host in counted if upgrade is history.upgrades[-1] else []:
-            is_patched = any(not run.version.works and run.version.name != upgrade.software for run in host.history.runs)
-            was_hit_late = host.history.count_events(at - 2 * MOVING_S, at, Event.HOST_BOOTED, Event.LINK_JOINED, Event.NODE_KILLED)
-            is_excused = is_patched or was_hit_late or host.history.count_events(upgrade.planned_at, at, Event.DISK_FULL) or \
-                lacks_source_of_genesis(host, upgrade)
-            if not has_followed(history, host) and not is_excused and (has_sentry or not host.is_hidden):
-                yield Violation(at, f"a {'validator' if host.is_validator else 'sentry'} does not follow the network", describe_status(host, at))
+        if upgrade is history.upgrades[-1]:
+            yield from list_stragglers(history, ready, upgrade)
+
+
+def check_witnesses(history: NetworkHistory) -> Violations:
+    """Each validator of the devnet has a power of one. A node on the old chain must not keep the mempools of the new one closed."""
+    validators = [host for host in history.hosts if host.is_validator]
+    for host in validators:
+        for status in (status for status in host.history.statuses if status.at > history.began_at + EXPIRY_S):
+            shown = status.answer.get("upgrade") or {}
+            alive = sum(measure_absence(other.history, status.at - EXPIRY_S, status.at) < EXPIRY_S for other in validators)
+            if shown.get("state") in ("PREPARING", "READY") and ((shown.get("power") or {}).get("ready") or 0) > alive:
+                yield Violation(status.at, "an agent that is gone counts as ready", f"host {host.number}: {shown['power']['ready']}, and {alive} run")
+    is_settled = any(upgrade.final_at < history.ended_at - REOPENING_S for upgrade in history.upgrades[-1:])
+    if history.has_stale_source and is_settled and all(host.has_closed_mempool for host in validators):
+        yield Violation(history.ended_at, "no node takes transactions while a source has stayed on the old chain")

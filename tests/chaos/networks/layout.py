@@ -1,7 +1,7 @@
 """Who is in a network: validators with and without an agent, and the sentries that hide some of them."""
 from dataclasses import dataclass
 
-SENTRY_SEATS = 3  # in each devnet; the last key is never run
+SENTRY_SEATS = 3  # in each devnet; the last key is no host's
 # How many validators are hidden, and behind how many sentries. Two or more sentries and the first validator are a group.
 SENTRY_LAYOUTS = {"none": (0, 0), "one for one validator": (1, 1), "two for one validator": (1, 2), "two for two validators": (2, 2)}
 
@@ -12,6 +12,7 @@ class Layout:
     without_agent: int  # the last ones
     hidden: int  # the first ones
     sentries: int  # numbered after the validators
+    has_stale_source: bool  # which runs with the last key
 
     @property
     def unused_number(self) -> int:
@@ -37,10 +38,12 @@ class Layout:
     def list_other_rpcs(self, number: int) -> tuple[int, ...]:
         """A sentry asks its validator and a public one; a validator asks two public ones."""
         public = [other for other in range(self.hidden, self.validators) if other != number]
-        return (0, public[0]) if number >= self.validators else tuple(public[:2])
+        usual = (0, public[0]) if number >= self.validators else tuple(public[:2])
+        return (self.unused_number, *usual) if self.has_stale_source else usual
 
 
 def read_layout(drawn: dict[str, str]) -> Layout:
     """Agents keep more than two thirds, also in a story that was shrunk."""
     validators = int(drawn["validators"])
-    return Layout(validators, min(int(drawn["without_agent"]), (validators - 1) // 3), *SENTRY_LAYOUTS[drawn["sentries"]])
+    return Layout(validators, min(int(drawn["without_agent"]), (validators - 1) // 3), *SENTRY_LAYOUTS[drawn["sentries"]],
+                  has_stale_source=drawn["stale_source"] == "yes")

@@ -1,9 +1,6 @@
 """Decides which nodes and agents reach each other. A node learns it from the file `peers` in its home (sim/DEVNET.md), and stagger from its
 connections, which native/preload_hosts.c refuses across a link that is cut."""
-import base64
 import contextlib
-import hashlib
-import json
 import os
 import socket
 from dataclasses import dataclass
@@ -12,16 +9,11 @@ from pathlib import Path
 from ..machine.processes import list_processes
 from ..machine.roots import Root
 from ..machine.sandbox import libc
-from ..network import BASE_PORT, FOLDER
+from ..network import BASE_PORT, FOLDER, read_node_id
 
 CUTS = FOLDER / "cut"  # has a file with the number of each host that is cut off
 PORTS_APART = 100  # the RPC of host N is at BASE_PORT + N, and its gossip so much higher
 PIDFD_GETFD = 438
-
-
-def read_node_id(home: Path) -> str:
-    key = base64.b64decode(json.loads((home / "config/node_key.json").read_text())["priv_key"]["value"])
-    return hashlib.sha256(key[32:]).hexdigest()[:40]
 
 
 @dataclass(eq=False)

@@ -175,6 +175,7 @@ async def look_last(host: NetworkHost) -> None:
     await host.agent.ask_status()
     host.take_inventory()
     host.history.recovered, host.history.ended_at = host.signs_steadily(2), now()
+    host.record.has_closed_mempool = host.has_closed_mempool()
     host.history.end_state = read_end_state(host)
     await host.agent.replay_journal()
     if host.cluster.history.upgrades:

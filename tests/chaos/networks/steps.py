@@ -3,13 +3,14 @@ import asyncio
 import shutil
 from typing import Any
 
-from ..history import FOREVER, Event, Shift
+from ..history import FOREVER, Event, Period
 from ..host.disks import HOME, format_signing_state
 from ..host.driver_docker import make_id
 from ..host.host import wait_until
 from ..machine.clock import EPOCH_S, now
 from ..network import BASE_PORT, BLOCK_S, DEVNET, FOLDER, format_url
-from ..steps import STEPS, StepKind, crash_host, offer_version
+from ..steps import STEPS, StepKind, crash_host
+from ..votes import SCHEDULING_S
 from .cluster import Cluster
 from .history import FIRST_SOFTWARE, HALTING_KINDS, Upgrade
 from .host import NetworkHost
@@ -18,7 +19,6 @@ from .plain import PlainNode
 Drawn = dict[str, Any]
 ENROLMENT_S = 300  # the least that agents accept
 STILL_S = ENROLMENT_S + 150  # without a block: an attempt has been given up by then, and the next one has begun
-SCHEDULING_S = 70  # from the proposal until the plan is scheduled
 CONFIRMATION_S = 40  # after the halt, if the operators have not confirmed before
 ROLLING_S = 100  # for the turn of each validator
 FINAL_S = 30 * 60  # for which the next plan waits
@@ -51,8 +51,12 @@ async def vote_for_plan(cluster: Cluster, upgrade: Upgrade, absent: int | None) 
                                   *PLAN_OPTIONS[upgrade.kind], *image):
         return False
     cluster.proposals += 1
-    return all(await asyncio.gather(*(send_transaction(cluster, validator, "vote", "--proposal", str(cluster.proposals), "--option", "yes")
-                                      for validator in range(cluster.layout.validators) if validator != absent)))
+    voters = [validator for validator in range(cluster.layout.validators) if validator != absent]
+    votes = await asyncio.gather(*(send_transaction(cluster, voter, "vote", "--proposal", str(cluster.proposals), "--option", "yes") for voter in voters))
+    for host in cluster.hosts:
+        if host.is_validator and not dict(zip(voters, votes, strict=True)).get(host.number):
+            host.recorder.note(Event.VOTE_MISSED)
+    return all(votes)
 
 
 async def prepare_host(host: NetworkHost, upgrade: Upgrade, version: Drawn) -> None:
@@ -67,7 +71,7 @@ async def prepare_host(host: NetworkHost, upgrade: Upgrade, version: Drawn) -> N
     new = host.add_version(upgrade.software, upgrade.software, version)
     host.recorder.note(Event.UPGRADE_PLANNED, f"{upgrade.kind} to {upgrade.software}")
     await wait_until(lambda: host.is_up, FINAL_S)
-    option = offer_version(host, new)
+    option = host.offer(new)
     host.history.targets[upgrade.software] = new.name
     if option:
         await insist(f"stagger upgrade prepare --name {upgrade.software} {option}")
@@ -119,12 +123,14 @@ async def cut_link(host: NetworkHost, seconds: float) -> None:
     if host.seat.peer.is_cut_off:
         return
     host.recorder.note(Event.LINK_CUT)
+    host.history.outages.append(outage := Period(now()))
     host.seat.links.cut(host.seat.peer, host.root)
     try:
         await asyncio.sleep(seconds)
     finally:
         host.seat.links.join(host.seat.peer)
         host.recorder.note(Event.LINK_JOINED)
+        outage.until = now()
 
 
 async def cut_other_links(host: NetworkHost, seconds: float) -> None:
@@ -167,7 +173,7 @@ async def let_spare_sign(host: NetworkHost, seconds: float) -> None:
     shutil.copytree(peer.home, SPARE_HOME, symlinks=True, dirs_exist_ok=True)
     settings = SPARE_HOME / "config/config.toml"
     settings.write_text(settings.read_text().replace(f":{BASE_PORT + host.number}", f":{BASE_PORT + SPARE_NUMBER}"))
-    shift = Shift(now(), FOREVER)
+    shift = Period(now(), FOREVER)
     with cluster.root.enter():
         spare = PlainNode(cluster, SPARE_NUMBER, SPARE_HOME)
         spare.start(chain, software)

@@ -183,3 +183,12 @@ def draw_network_story(seed: int) -> Story:
         if chance.random() < KILL_SHARE:
             step["kill"] = {"changes": chance.choice(KILL_COUNTDOWNS), "whole_host": False}
     return Story(draw_hosts(seed, plot), steps)
+
+
+def draw_network_with_stale_facts(seed: int) -> Story:
+    """Adds to a drawn network a source that stays on the old chain, or an agent that dies long before the halt."""
+    story = draw_network_story(seed)
+    if seed // len(PLOTS) % 2 == seed % 2:
+        return Story(story.host | {"stale_source": "yes"}, story.steps)
+    steps = [step | {"seconds": 540} if step["do"] == "upgrade the network" else step for step in story.steps]
+    return Story(story.host, [*steps, {"do": "restart the agent", "seconds": 660, "after": "the beginning", "wait": 180, "host": seed // 2 % 7}])

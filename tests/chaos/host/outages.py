@@ -1,0 +1,59 @@
+"""Times in which the node's process stays, and takes no part in the chain."""
+import asyncio
+import contextlib
+import signal
+from collections.abc import Iterator
+
+from ..history import Event, Period
+from ..machine.clock import now
+from ..machine.processes import list_children, send_signal
+from .host import Host
+from .source import write_peers
+
+
+@contextlib.contextmanager
+def record_outage(host: Host) -> Iterator[None]:
+    host.history.outages.append(period := Period(now()))
+    try:
+        yield
+    finally:
+        period.until = now()
+
+
+def is_in_outage(host: Host) -> bool:
+    return any(period.until > now() for period in host.history.outages)
+
+
+async def cut_node_off(host: Host, seconds: float) -> None:
+    """The node loses its peers. A source that can ail is stuck meanwhile, as one in the same rack would be."""
+    if is_in_outage(host):
+        return
+    with record_outage(host):
+        host.recorder.note(Event.LINK_CUT)
+        write_peers(host.network.own_home, host.network.height)
+        try:
+            await asyncio.gather(asyncio.sleep(seconds), *([host.source.suffer("is stuck", seconds)] if host.source else []))
+        finally:
+            write_peers(host.network.own_home, "all")
+            host.recorder.note(Event.LINK_JOINED)
+
+
+async def freeze_node(host: Host, seconds: float) -> None:
+    """It ends early if the node is killed."""
+    nodes = [] if is_in_outage(host) else host.nodes.list_running()
+    pids = [pid for node in nodes for pid in (node.puppet.pid, *list_children(node.puppet.pid))]
+    end = now() + seconds
+    with record_outage(host):
+        host.recorder.log("story", "the node freezes")
+        try:
+            for pid in pids:
+                send_signal(pid, signal.SIGSTOP)
+            while now() < end and any(node in host.nodes.list_running() for node in nodes):
+                await asyncio.sleep(3)
+        finally:
+            for pid in pids:
+                send_signal(pid, signal.SIGCONT)
+            host.recorder.log("story", "the freeze is over")
+
+
+OUTAGES = {"cut off": cut_node_off, "frozen": freeze_node}

@@ -1,0 +1,55 @@
+"""tests/tools/resume.py, with the real ctest on a suite of five small commands."""
+import pytest
+
+from tests.tools.resume import Suite
+
+TESTS = """
+add_test(alone sh -c "echo alone >> ran")
+add_test(good sh -c "echo good >> ran")
+add_test(bad sh -c "echo bad >> ran; echo 'E   the node is down'; test -e mended")
+add_test(absent sh -c "echo 'skipped: there is no dockerd'; exit 77")
+add_test(peers sh -c "echo peers >> ran")
+set_tests_properties(peers PROPERTIES FIXTURES_SETUP peers)
+set_tests_properties(alone PROPERTIES FIXTURES_REQUIRED peers RUN_SERIAL ON)
+set_tests_properties(absent PROPERTIES SKIP_RETURN_CODE 77)
+"""
+
+
+@pytest.fixture
+def folder(tmp_path):
+    (tmp_path / "CTestTestfile.cmake").write_text(TESTS)
+    return tmp_path
+
+
+def run_suite(folder, sources="first"):
+    """Returns the table, and the tests that have run."""
+    (folder / "ran").write_text("")
+    suite = Suite(["ctest", "--test-dir", str(folder)], folder / "results.jsonl", sources)
+    return suite.format_table(suite.run(1)), (folder / "ran").read_text().split()
+
+
+def test_the_table_has_each_outcome_with_its_reason(folder):
+    table, ran = run_suite(folder)
+    rows = {line.split()[0]: line for line in table.splitlines()}
+    assert ran == ["peers", "good", "bad", "alone"]
+    assert "failed" in rows["bad"] and rows["bad"].endswith("the node is down") and rows["see"].endswith("bad.log")
+    assert "skipped" in rows["absent"] and rows["absent"].endswith("there is no dockerd")
+    assert table.endswith("3 passed, 1 failed, 1 skipped")
+
+
+def test_a_second_run_repeats_only_what_has_not_passed(folder):
+    run_suite(folder)
+    (folder / "mended").touch()
+    table, ran = run_suite(folder)
+    assert ran == ["bad"] and table.endswith("4 passed, 0 failed, 1 skipped")
+
+
+def test_a_result_that_a_kill_has_cut_short_is_forgotten(folder):
+    run_suite(folder)
+    (folder / "results.jsonl").write_text((folder / "results.jsonl").read_text()[:-20])
+    assert run_suite(folder)[1] == ["bad", "alone"]
+
+
+def test_other_sources_begin_again(folder):
+    run_suite(folder)
+    assert run_suite(folder, "second")[1] == ["peers", "good", "bad", "alone"]

@@ -1,0 +1,49 @@
+"""Runs a command on a tree without changes, and records its result for tests/PROOF.md.
+
+    python3 -m tests.tools.record sh tests/run.sh long
+    python3 -m tests.tools.proof
+
+tests/data/results.json keeps the latest result of each command, with the commit and the processor, whether it has passed or not.
+"""
+import json
+import re
+import shlex
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+from tests import SOURCE
+
+RESULTS = SOURCE / "tests/data/results.json"
+# The lines in which the tests say their figures.
+FIGURES = re.compile(r"\d+% tests passed.*|\d+ passed, \d+ failed, \d+ skipped|^\d+ stories(?=;)|^violated: .*|(?<=  )[a-z ]+: \d+ of \d+ rounds .*|"
+                     r"\d+ (?:passed|failed).*(?= in \d)|^\d[\d,]* (?:networks|histories)\b.*")
+
+
+def ask_git(*words: str) -> str:
+    return subprocess.run(["git", *words], cwd=SOURCE, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+
+
+def name_processor() -> str:
+    names = re.findall(r"(?m)^model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
+    return f"{len(names)} cores of {names[0]}" if names else "an unknown processor"
+
+
+def main(command: list[str]) -> int:
+    if ask_git("status", "--porcelain", "--", ".", f":!{RESULTS.relative_to(SOURCE)}"):
+        sys.exit("commit your changes first, since a result is recorded with its commit")
+    commit, began, figures = ask_git("rev-parse", "--short=8", "HEAD"), time.monotonic(), list[str]()
+    with subprocess.Popen(command, cwd=SOURCE, stdout=subprocess.PIPE, text=True, errors="replace") as process:
+        for line in process.stdout or ():
+            print(line, end="", flush=True)
+            figures += FIGURES.findall(line)
+    results = json.loads(RESULTS.read_text()) if RESULTS.exists() else {}
+    results[shlex.join(command)] = {"commit": commit, "processor": name_processor(), "minutes": round((time.monotonic() - began) / 60),
+                                    "status": process.returncode, "figures": figures}
+    RESULTS.write_text(json.dumps(results, indent=1, sort_keys=True) + "\n")
+    return process.returncode
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]) if sys.argv[1:] else __doc__)

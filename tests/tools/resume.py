@@ -1,0 +1,121 @@
+"""Runs the tests of a preset of ctest, continues where it was stopped, and prints one table.
+
+    python3 -m tests.tools.resume real
+
+Each result is kept in build/dev/results-PRESET.jsonl as soon as it is known. It counts for as long as the sources stay the same. A test that has
+passed is not repeated, and one that has failed or was skipped is. Exit status 0: nothing has failed.
+"""
+import contextlib
+import hashlib
+import json
+import os
+import re
+import subprocess
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import asdict, dataclass
+from pathlib import Path
+
+from tests import SOURCE
+
+PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
+REASON_WIDTH = 110
+
+
+@dataclass(frozen=True)
+class Result:
+    sources: str  # their digest
+    name: str
+    outcome: str
+    seconds: int
+    reason: str
+
+
+def digest_sources(source: Path) -> str:
+    """Takes all files that git does not ignore, since a change of any can change a result."""
+    listed = subprocess.run(["git", "ls-files", "-coz", "--exclude-standard"], cwd=source, capture_output=True, text=True, check=False).stdout
+    digest = hashlib.sha256()
+    for path in (source / name for name in sorted(listed.split("\0")) if (source / name).is_file()):
+        digest.update(str(path.relative_to(source)).encode() + hashlib.sha256(path.read_bytes()).digest())
+    return digest.hexdigest()[:12] if listed else f"unknown {time.time()}"
+
+
+def find_reason(outcome: str, output: str) -> str:
+    pattern = r"(?im)^\W*skipped\b[^:\n]*: *(.+)" if outcome == SKIPPED else r"(?m)^(?:E +|\w+Error: )(.+)|\*\*\*(Timeout)"
+    found = re.search(pattern, output) if outcome != PASSED else None
+    return found[found.lastindex or 0] if found else ""
+
+
+class Suite:
+    def __init__(self, ctest: list[str], ledger: Path, sources: str) -> None:
+        self.ctest, self.ledger, self.sources = ctest, ledger, sources
+
+    def list_stages(self) -> tuple[list[str], list[str], list[str]]:
+        """Returns the tests that others need, those that can run next to each other, and those that run alone."""
+        listing = json.loads(subprocess.run([*self.ctest, "--show-only=json-v1"], stdout=subprocess.PIPE, check=True).stdout)
+        stages: tuple[list[str], list[str], list[str]] = ([], [], [])
+        for test in listing["tests"]:
+            properties = {one["name"] for one in test.get("properties", []) if one["value"]}
+            stages[0 if "FIXTURES_SETUP" in properties else 2 if "RUN_SERIAL" in properties else 1].append(test["name"])
+        return stages
+
+    def read_results(self) -> dict[str, Result]:
+        """A line that a kill has damaged is left out, so its test runs again."""
+        results = []
+        for line in self.ledger.read_text(errors="replace").splitlines() if self.ledger.exists() else ():
+            with contextlib.suppress(ValueError, TypeError):
+                results.append(Result(**json.loads(line)))
+        return {result.name: result for result in results if result.sources == self.sources}
+
+    def find_log(self, name: str) -> Path:
+        return self.ledger.with_suffix("") / f"{name}.log"
+
+    def run_test(self, name: str) -> None:
+        """A test that a signal has ended leaves no result."""
+        began, log = time.monotonic(), self.find_log(name)
+        log.parent.mkdir(exist_ok=True)
+        with log.open("w") as file:
+            status = subprocess.run([*self.ctest, "-V", "-R", f"^{re.escape(name)}$", "-FA", ".*"], stdout=file, stderr=file, check=False).returncode
+        if status < 0:
+            raise KeyboardInterrupt
+        output = re.sub(r"(?m)^\d+: ", "", log.read_text(errors="replace"))
+        outcome = FAILED if status else SKIPPED if "***Skipped" in output else PASSED
+        result = Result(self.sources, name, outcome, round(time.monotonic() - began), find_reason(outcome, output))
+        with self.ledger.open("a") as file:
+            file.write("\n" + json.dumps(asdict(result)))
+        print(f"{name}: {outcome}", flush=True)
+
+    def run(self, jobs: int) -> list[Result]:
+        needed, parallel, serial = self.list_stages()
+        passed = {name for name, result in self.read_results().items() if result.outcome == PASSED}
+        if passed:
+            print(f"{len(passed)} tests have passed earlier; to run them again, remove {self.ledger}", flush=True)
+        for names, workers in ((needed, 1), (parallel, jobs), (serial, 1)):
+            with ThreadPoolExecutor(workers) as pool:
+                list(pool.map(self.run_test, [name for name in names if name not in passed]))
+        results = self.read_results()
+        return [results[name] for name in needed + parallel + serial]
+
+    def format_table(self, results: list[Result]) -> str:
+        width = max(len(result.name) for result in results)
+        rows = [f"{result.name:{width}}  {result.outcome:8}{result.seconds:6} s  {result.reason[:REASON_WIDTH]}".rstrip() +
+                f"\n{'':{width}}  see {self.find_log(result.name)}" * (result.outcome == FAILED) for result in results]
+        counts = (f"{sum(result.outcome == outcome for result in results)} {outcome}" for outcome in (PASSED, FAILED, SKIPPED))
+        return "\n".join([*rows, ", ".join(counts)])
+
+
+def main(preset: str) -> int:
+    os.chdir(SOURCE)
+    suite = Suite(["ctest", "--preset", preset], SOURCE / f"build/dev/results-{preset}.jsonl", digest_sources(SOURCE))
+    try:
+        results = suite.run(len(os.sched_getaffinity(0)) + 1)
+    except KeyboardInterrupt:
+        print("\nstopped; the same command continues from here")
+        return 130
+    print(f"\n{suite.format_table(results)}")
+    return int(any(result.outcome == FAILED for result in results))
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1]) if len(sys.argv) == 2 else __doc__)
