@@ -212,6 +212,7 @@ endif()
 if(STAGGER_LINTS)
     add_subdirectory(mutations)
     add_subdirectory(lint)
+    add_subdirectory(manual)
 endif()
 
 if(STAGGER_COVERAGE)

@@ -79,18 +79,31 @@ set(pages
     node/genesis/rules/definitions.jq
     node/guide/AGENT.md
     node/guide/BACKUPS.md
+    node/guide/BINARIES.md
+    node/guide/CHAINS.md
     node/guide/COMMANDS.md
     node/guide/COSMOS.md
+    node/guide/DCL.md
     node/guide/FLEET.md
     node/guide/GENESIS.md
+    node/guide/HEIGHTS.md
+    node/guide/INSTALL.md
     node/guide/JSON.md
     node/guide/KEYS.md
     node/guide/KIRA.md
+    node/guide/MAINTENANCE.md
     node/guide/MESSAGES.md
     node/guide/MOVE.md
     node/guide/OPERATOR.md
+    node/guide/OPTIONS.md
+    node/guide/PATCH.md
+    node/guide/PROBLEMS.md
+    node/guide/README.md
     node/guide/RUNTIME.md
     node/guide/SECURITY.md
+    node/guide/SETTINGS.md
+    node/guide/SPARE.md
+    node/guide/STORAGE.md
     node/guide/UPGRADE.md
     node/guide/WEB.md
     node/journal/code.h

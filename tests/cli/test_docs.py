@@ -18,7 +18,8 @@ import unittest
 from tests.support.cli_case import SECONDS_MAX, STAGGER, Case
 
 SOURCE = os.environ.get("STAGGER_SOURCE_DIR") or os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-PAGES = [path for path in glob.glob(SOURCE + "/**/*.md", recursive=True) if "/build/" not in path[len(SOURCE):]]
+PAGES = [path for path in glob.glob(SOURCE + "/**/*.md", recursive=True) if "/build/" not in path[len(SOURCE):]
+         and not path.endswith("/OPTIONS.md")]  # that page is --help itself
 BLOCK = re.compile(r"(?:^ {4}.*\n(?:\n(?= {4}))?)+|^```\w*\n(?:.*\n)*?```$", re.MULTILINE)
 ENDS_COMMAND = re.compile(r"^[|&;()]+$")
 
@@ -32,6 +33,8 @@ def find_code_blocks(text):
     """Yields the code blocks of a page, without their indentation or fence."""
     for block in BLOCK.findall(text):
         lines = block.splitlines()
+        if block.startswith("```console"):  # of a transcript, only the commands
+            lines = [lines[0], *(line[2:] for line in lines if line.startswith("$ ")), lines[-1]]
         yield "\n".join(lines[1:-1] if block.startswith("```") else [line[4:] for line in lines]) + "\n"
 
 

@@ -1,0 +1,1 @@
+"""Keeps the manual true: its transcripts, its generated pages and its list of problems."""
