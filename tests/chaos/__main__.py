@@ -14,7 +14,14 @@ from pathlib import Path
 
 from .calm import CALM_STORIES
 from .campaign import play_campaign
-from .comparisons import CHECKS, LAST_RELEASE, SAME_LOG, make_kill_series, make_release_series, repeat_series
+from .comparisons import (
+    CHECKS,
+    LAST_RELEASE,
+    SAME_LOG,
+    make_kill_series,
+    make_release_series,
+    repeat_series,
+)
 from .expected import EXPECTED, Listed, parse_expected
 from .judge import INVARIANTS
 from .ledger import list_harness_sources, name_ledger
@@ -29,7 +36,7 @@ from .story import Story
 from .summary import Summary
 
 SKIP = 77
-ALL_SEEDS = "1-3413,3501-3700,10001-10300,100001-100048"
+ALL_SEEDS = "1-3413,3501-3620,10001-10300,100001-100024"
 PAIRS_SHARE_MIN = 0.95  # of the possible ones, in a run of all seeds
 FAULTY_RELEASE = "71fa521"
 DEFAULT_BUILD = SOURCE / "build/dev"

@@ -8,11 +8,12 @@ from typing import Any
 
 from .history import FOREVER, MISSING_STATE, Event
 from .host.agent import CONFIG
-from .host.disks import HOME, format_signing_state
+from .host.disks import HOME, USUAL_STATE_FILE, format_signing_state
 from .host.host import Host
 from .host.node import read_settings_writer
 from .machine.clock import now
 from .network import UPGRADE_NAME
+from .spare import HOME as SPARE_HOME
 
 ROUND_S = 30
 ENDING_S = 45 * 60
@@ -101,6 +102,12 @@ def has_halted_unseen(host: Host, status: dict[str, Any] | None) -> bool:
     return bool("`stagger upgrade go`" in plan.get("text", "") and mark and mark.height >= plan["height"] - (host.history.sdk == "0.50.10"))
 
 
+async def force_key_back(host: Host) -> None:
+    """SPARE.md, "Return to the first host": no blocks can show this agent that the spare is gone."""
+    host.disks.state_file.write_text((SPARE_HOME / USUAL_STATE_FILE).read_text())
+    await host.type("stagger unpause --force")
+
+
 async def switch_backups_off(host: Host) -> None:
     (CONFIG.parent / "conf.d").mkdir(exist_ok=True)
     (CONFIG.parent / "conf.d/backups.conf").write_text("[process]\nbackups = 0\n")
@@ -140,7 +147,9 @@ async def use_own_means(host: Host, status: dict[str, Any] | None, attempts: lis
         host.recorder.log("operator", f"finds that {data_problem or version_problem}")
     if status and status.get("held"):
         await host.type("stagger unhold")
-    if has_halted_unseen(host, status):
+    if host.history.shifts and not running and any("`stagger unpause --force`" in concern["text"] for concern in (status or {}).get("concerns", [])):
+        await force_key_back(host)
+    elif has_halted_unseen(host, status):
         await host.type("stagger upgrade go")
     elif is_upgrade_stuck_for_backup(host, status):
         await switch_backups_off(host)

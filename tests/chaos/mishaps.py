@@ -64,6 +64,7 @@ async def put_version_by_hand(host: Host, way: str, then: str) -> None:
             if way == "copy" and host.history.driver != "docker":
                 host.driver.find_binary().unlink()
                 write_puppet(host.driver.find_binary(), new.name)
+                host.history.targets |= {target: new.name for target, name in host.history.targets.items() if name == old}
             else:
                 host.driver.switch_by_hand(host.stage(new))
             host.cache.write_back()

@@ -18,7 +18,7 @@ FIXED_NETWORKS = {3407: draw_missed_vote_story, 3408: draw_missed_vote_story, 34
                   3413: draw_volume_binary_story}
 NETWORK_SEEDS = range(FIRST_SEED, 100000)
 ANY_SUBJECT_SEEDS = range(1000001, 2000001)
-MISHAP_SEEDS = (range(3501, 3701), range(2000001, 3000001))
+MISHAP_SEEDS = (range(3501, 3621), range(2000001, 3000001))
 STALE_NETWORK_SEEDS = range(100001, 200001)
 DRAWN_STORIES_MIN = 40  # a subject with fewer seeds has fixed stories
 

@@ -297,9 +297,9 @@ def draw_failed_rollback_story(seed: int) -> Story:
 
 
 def draw_mishap_story(seed: int) -> Story:
-    """Draws a history for the host, then one or two mishaps, and up to two of the usual steps among them."""
+    """Draws one or two mishaps, and up to two of the usual steps among them. The disk has room, or few mishaps would get far."""
     chance, mishaps = random.Random(f"{seed} mishap"), MISHAPS[seed % len(MISHAPS)]
-    host = draw_general_story(seed).host | {"link": "can fail", "hooks": "all" if "spoil a hook" in mishaps else chance.choice(("none", "all"))}
+    host = {name: value for name, value in draw_general_story(seed).host.items() if name != "room"} | {"link": "can fail"}
     if "afflict the source" in mishaps:
         host["others"] = chance.choice(("one that ails", "one that ails", "no"))
     if chains := STEPS[next(iter(mishaps))].chains:
@@ -311,9 +311,9 @@ def draw_mishap_story(seed: int) -> Story:
     if "overrule the upgrade" in mishaps:
         steps.insert(0, draw_step(chance, chain, True, {"upgrade the chain": 1}) | {"blocks": 15})
     elif "put a version by hand" in mishaps and chance.random() < 0.8:
-        steps[0] |= {"after": "start", "wait": chance.choice((60, 420, 420))}
+        steps[0] |= {"after": "start", "wait": chance.choice((60, 480, 480, 480))}
         steps.insert(0, {"do": "insist on a version", "after": "time", "wait": 0, "version": {"behaviour": "good"}})
-    return Story(host, steps)
+    return Story(host | {"hooks": "all"} if any(step["do"] == "spoil a hook" for step in steps) else host, steps)
 
 
 # Seeds whose stories concentrate on one subject. All others get a general story.

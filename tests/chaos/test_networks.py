@@ -119,9 +119,10 @@ def test_a_spare_excuses_two_votes_only_until_the_agent_can_have_read_a_block(fo
 
 
 def test_an_agent_that_is_gone_is_not_ready(forked):
-    add_status(forked.hosts[0], 550, concerns=[{"level": "warning"}], upgrade={"name": "v0.4.15", "state": "READY", "power": {"ready": 4}})
+    for host in forked.hosts[:4]:
+        add_status(host, 550, concerns=[{"level": "warning"}], upgrade={"name": "v0.4.15", "state": "READY", "power": {"ready": 4}})
     assert list_kinds(forked) == set()
-    forked.hosts[1].history.agent_runs = [Period(0, 120)]
+    forked.hosts[1].history.statuses.pop()
     assert list_kinds(forked) == {"an agent that is gone counts as ready"}
 
 

@@ -18,6 +18,7 @@ SCRIPTS = {
     "chaos_calm": "tests.chaos --build {build} --calm",
     "chaos_kills": "tests.chaos --build {build} --kills patch-docker*,return-command*,plan-process*,agreed-systemd* --sample 12 --no-shrink",
     "chaos_as_released": "tests.chaos --build {build} --as-released patch-*,return-*,plan-* --sample 6 --no-shrink",
+    "chaos_mishaps": "tests.chaos --build {build} --seeds 3504,3511,3518,3532,3534,3591 --no-shrink",
     "chaos_released": "tests.chaos --build {build} --released --seeds 1-100 --expect 7 --no-shrink",
 }
 

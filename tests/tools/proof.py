@@ -4,9 +4,11 @@ the search of small worlds that demands it, and the runs so far.
     python3 -m tests.tools.proof                     writes the page; needs build/dev/tests/broken_simulator and broken_search
     python3 -m tests.tools.proof --check             fails when the page is not what would be written
 
-Names come from coord/README.md, variants from running them, runs from tests/data/sweeps.txt, to which tests/tools/sweeps.py adds.
+Names come from coord/README.md, variants from running them, runs from tests/data/sweeps.txt, to which tests/tools/sweeps.py adds,
+and from tests/data/results.json, to which tests/tools/record.py adds.
 """
 import collections
+import json
 import re
 import subprocess
 import sys
@@ -94,8 +96,8 @@ page.
 OPEN = """
 ## The open draw
 
-In 1,000,000 small networks with late stops, liars, agents that have just started, wrong clocks, halts and changing sets,
-[the promise](../coord/OPEN.md#5-the-promise) held in every block: `open_search 1000000`. It notices all {open} broken variants.
+`open_search` draws small networks with late stops, liars, agents that have just started, wrong clocks, halts and changing sets, and checks
+[the promise](../coord/OPEN.md#5-the-promise) in every block. It is a sample, and notices all {open} broken variants.
 `tests/reference/open_draw.py` implements the page a second time and compares random draws.
 """
 GROUP = """
@@ -119,6 +121,15 @@ decisions about a start, about a spare with the key and about a new version, and
 |invariant|checked in the chaos test by|which catches|
 |---|---|---|
 """
+RESULTS = """
+## What was run
+
+Each row is the latest run of its command. A commit after it has not been checked by that run. The searches of the rule, of groups and of the host's
+decisions are exhaustive within their bounds; the simulator, the chaos test and all tests with real nodes only take samples.
+
+|command|commit|exit status|figures|minutes|processor|
+|---|---|---|---|---|---|
+"""
 RUNS = """
 ## Runs with random faults
 
@@ -140,9 +151,15 @@ def list_host_rows():
     judge = (SOURCE / "tests" / "chaos" / "judge" / "__init__.py").read_text()
     broken = re.findall(r"^([A-Z_]+)  .*\n    by chaos ([a-z-]+) (\d+)$", (SOURCE / "tests" / "mutations" / "variants.txt").read_text(), re.MULTILINE)
     networks = (SOURCE / "tests" / "chaos" / "networks" / "judge.py").read_text()
-    checks = re.findall(r'"([a-z-]+)": Invariant\((check_\w+)', judge) + re.findall(r'"([a-z-]+)"[:,] (check_\w+)', networks)
+    checks = re.findall(r'"([a-z-]+)"[:,] (check_\w+)', judge + networks)
     return [row(f"`{name}`", ", ".join(f"`{function}()`" for checked, function in checks if checked == name),
                 ", ".join(f"{variant} (seed {seed})" for variant, by, seed in broken if by == name)) for name in dict(checks)]
+
+
+def list_result_rows():
+    results = json.loads((SOURCE / "tests" / "data" / "results.json").read_text())
+    return [row(f"`{command}`", one["commit"], str(one["status"]), "; ".join(one["figures"]), str(one["minutes"]), one["processor"])
+            for command, one in results.items()]
 
 
 def list_group_variants():
@@ -169,6 +186,7 @@ def page():
     text += GROUP.format(names=list_group_variants())
     text += HOST.format(host=(SOURCE / "tests" / "mutations" / "variants.txt").read_text().count("\n    by host\n"))
     text += "".join(list_host_rows())
+    text += RESULTS + "".join(list_result_rows())
     text += RUNS.format(runs=sum(count for count, _ in runs.values()))
     return text + "".join(row(f"{count:,}", f"{late:,}", f"`{options}`") for options, (count, late) in sorted(runs.items()))
 

@@ -6,7 +6,16 @@ from pathlib import Path
 
 from ..history import Period
 from ..machine.clock import now
-from ..network import BASE_PORT, BLOCK_S, DEVNET, FOLDER, VALIDATORS, Network, format_url, read_node_id
+from ..network import (
+    BASE_PORT,
+    BLOCK_S,
+    DEVNET,
+    FOLDER,
+    VALIDATORS,
+    Network,
+    format_url,
+    read_node_id,
+)
 
 HOME = Path("/run/source")
 NUMBER = 31

@@ -12,7 +12,8 @@ from .facts import (
 )
 
 SILENCE_EXCUSES = ("agent-new", "sentry-rising", "within-turn", "upgrade-unseen")
-OUTAGE_S = 3 * 60  # longer than two blocks of an idle chain
+BEHIND_S = 10 * BLOCK_S  # a source that has stopped with the node, and not so long before it, looks like one in a halt
+OUTAGE_S = 150  # longer than two blocks of an idle chain
 
 
 def find_unearned_calm(history: History, status: Status, blocks: list[Block]) -> Violation | None:
@@ -42,8 +43,10 @@ def find_stale_belief(history: History, status: Status, blocks: list[Block]) -> 
     if all(block.missed for block in recent) and not has_level(status, "critical"):
         return Violation(status.at, "not critical while its only witnesses are behind",
                          excuses=excuse(history, status.at - SILENCE_S, status.at, *SILENCE_EXCUSES))
-    if all(block.signed for block in recent) and not history.shifts and status.answer.get("still") and status.at - recent[-1].at < 2 * BLOCK_S:
-        return Violation(status.at, "a source that is behind makes the chain look halted", excuses=excuse(history, since, status.at, "agent-new"))
+    is_confirmed = any(concern.get("kind") == "halted" and concern.get("whose") == "network" for concern in status.answer["concerns"])
+    is_behind = any(stale.since + BEHIND_S < outage.since and stale.until >= status.at for stale in history.stale_sources for outage in history.outages)
+    if is_confirmed and is_behind and len(recent) > 0.8 * OUTAGE_S / BLOCK_S:
+        return Violation(status.at, "a source that is behind confirms a halt of a chain that makes blocks")
     return None
 
 

@@ -13,7 +13,7 @@ from .facts import (
     list_lasting_faults,
 )
 
-START_EXCUSES = ("maintenance", "key-kept", "start-gated", "outdated", "ladder", "no-room", "hook-fault", "slow-backup")
+START_EXCUSES = ("maintenance", "key-kept", "start-gated", "outdated", "ladder", "no-room", "slow-backup")
 ENDS_MAINTENANCE = ("unpause", "cancel", "forget", "tx unpause", "reboot")
 STARTUP_S = 30  # until a new agent takes commands
 START_S = 3  # until a driver confirms a start; a restart that is typed before that is the same one
@@ -35,12 +35,15 @@ def is_restart(command: Command) -> bool:
 # --- converges ---
 
 def check_converges(history: History) -> Violations:
-    """Yields the nodes that were stopped, and that stagger has not started again. A start that fails once is no excuse."""
+    """Yields the nodes that were stopped, and that stagger has not started again. A failed start is no excuse, nor is an early kill of the agent.
+    A hook that fails or lingers only adds its time."""
     for run in (run for run in history.runs if history.began_at < run.asked_to_stop_at < FOREVER):
-        since, until = run.asked_to_stop_at, run.ended_at + RESTART_S
+        since = run.asked_to_stop_at
+        until = RESTART_S + max([run.ended_at, *(fault.until for fault in history.hook_faults if fault.overlaps(since, run.ended_at + RESTART_S))])
         if until <= history.ended_at and not any(since <= other.at <= until for other in history.runs if other is not run):
             yield Violation(until, "stopped the node, and does not start it though nothing forbids that", run.version.name,
-                            excuse(history, since - 2, until, "work-by-hand", "agent-disturbed", "binary-lost", *START_EXCUSES))
+                            excuse(history, since - 2, until, "work-by-hand", "binary-lost", *START_EXCUSES) +
+                            excuse(history, until - RESTART_S * 2 / 3, until, "agent-disturbed"))
 
 
 # --- can-restart ---
@@ -65,7 +68,7 @@ def check_can_restart(history: History) -> Violations:
         if any(since <= run.at <= until and run.by != Actor.OPERATOR for run in history.runs):
             continue
         words = "`reboot --now`" if is_now else "`reboot`"
-        excuses = excuse(history, since - STARTUP_S, until, "agent-disturbed", *START_EXCUSES, *(() if is_now else ("group", "hold")))
+        excuses = excuse(history, since - STARTUP_S, until, "agent-disturbed", "hook-fault", *START_EXCUSES, *(() if is_now else ("group", "hold")))
         if command.status in (2, 3):
             yield Violation(since, f"{words} is refused though nothing forbids a restart", command.output, excuses)
         elif until < history.ended_at and (is_now or not any(block.signed for block in history.find_blocks(since, until))):

@@ -47,7 +47,8 @@ def check_version_is_content(history: History) -> Violations:
 
 def check_placed_whole(history: History) -> Violations:
     for command in history.commands:
-        if command.refused and command.placed:
+        has_failed = command.refused or (command.status == 4 and not command.waits)  # after a wait, its request had been accepted
+        if has_failed and command.placed:
             yield Violation(command.ended_at, "a command that has failed has placed its file", f"{command.line}: {', '.join(command.placed)}")
 
 

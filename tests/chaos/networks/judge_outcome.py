@@ -4,11 +4,12 @@ from typing import Any
 from ..history import FOREVER
 from ..host.behaviours import BEHAVIOURS
 from ..judge.excuses import excuse
-from ..judge.facts import Violation, Violations, measure_absence
+from ..judge.facts import Violation, Violations
 from .history import HostRecord, NetworkHistory, Upgrade
 
 MOVING_S = 60  # a chain with a block since then still runs
-EXPIRY_S = 7 * 60  # after which a silent agent is no longer ready
+READY_S = 5 * 60  # for which a silent agent stays ready
+EXPIRY_S = READY_S + 120  # by which the others have noticed that
 REOPENING_S = 5 * 60  # from a final attempt, by which some node takes transactions
 
 
@@ -22,8 +23,9 @@ def check_one_chain(history: NetworkHistory) -> Violations:
 
 
 def find_last_word(host: HostRecord, upgrade: Upgrade) -> dict[str, Any]:
-    """Returns what the agent has last said about the upgrade before its halt."""
-    said = [status.answer.get("upgrade") or {} for status in host.history.statuses if upgrade.planned_at < status.at < upgrade.halted_at]
+    """Returns what the agent has last said about the upgrade before its halt, unless it has been gone for minutes since."""
+    since = max(upgrade.planned_at, upgrade.halted_at - READY_S)
+    said = [status.answer.get("upgrade") or {} for status in host.history.statuses if since < status.at < upgrade.halted_at]
     return said[-1] if said and said[-1].get("name") == upgrade.software else {}
 
 
@@ -114,15 +116,21 @@ def check_network_returns(history: NetworkHistory) -> Violations:
             yield from list_stragglers(history, ready, upgrade)
 
 
+def could_be_ready(host: HostRecord, at: float) -> bool:
+    """Returns whether its agent has lately said that it is ready. The harness asks less often than the agents gossip."""
+    return any(at - EXPIRY_S < status.at < at + MOVING_S and (status.answer.get("upgrade") or {}).get("state") not in (None, "PREPARING")
+               for status in host.history.statuses)
+
+
 def check_witnesses(history: NetworkHistory) -> Violations:
     """Each validator of the devnet has a power of one. A node on the old chain must not keep the mempools of the new one closed."""
     validators = [host for host in history.hosts if host.is_validator]
     for host in validators:
         for status in (status for status in host.history.statuses if status.at > history.began_at + EXPIRY_S):
             shown = status.answer.get("upgrade") or {}
-            alive = sum(measure_absence(other.history, status.at - EXPIRY_S, status.at) < EXPIRY_S for other in validators)
+            alive = sum(could_be_ready(other, status.at) for other in validators)
             if shown.get("state") in ("PREPARING", "READY") and ((shown.get("power") or {}).get("ready") or 0) > alive:
-                yield Violation(status.at, "an agent that is gone counts as ready", f"host {host.number}: {shown['power']['ready']}, and {alive} run")
+                yield Violation(status.at, "an agent that is gone counts as ready", f"host {host.number}: {shown['power']['ready']}, and {alive} can be")
     is_settled = any(upgrade.final_at < history.ended_at - REOPENING_S for upgrade in history.upgrades[-1:])
     if history.has_stale_source and is_settled and all(host.has_closed_mempool for host in validators):
         yield Violation(history.ended_at, "no node takes transactions while a source has stayed on the old chain")
