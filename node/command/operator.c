@@ -104,9 +104,7 @@ static const struct command_option options[] = {
      "over; only if the other node is stopped for good",
      offsetof(struct wishes, force), .only = UNPAUSE},
     {"force", NULL,
-     "install a version that seems to belong to the other side of an upgrade, or to change nothing; "
-     "without --to, start the node although its key has signed elsewhere, and no new blocks show that this is "
-     "over: only if the other node is stopped for good",
+     "install a version that seems to belong to the other side of an upgrade, or to change nothing",
      offsetof(struct wishes, force), .only = REBOOT},
     {"for", "WHAT",
      "out: out of the set, you can stop the node; back: in the set; done: nothing is requested "
