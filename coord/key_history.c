@@ -150,7 +150,8 @@ static void age_notes(struct key_history *history)
         struct key_note *note = &history->notes[i];
         if (get_clock_offset_ms(latest) < note->clock_offset_ms)
             note->clock_offset_ms = get_clock_offset_ms(latest);
-        if (latest->block_time.ms > note->until_ms + note->clock_offset_ms + NOTE_KEPT_MS)
+        if (latest->block_time.ms > note->until_ms + note->clock_offset_ms + NOTE_KEPT_MS &&
+            latest->at_ms >= history->keeps_notes_until_ms)
             remove_note(history, i);
     }
 }
@@ -175,6 +176,23 @@ static void write_note(struct key_history *history)
     if (history->note_count == KEY_NOTES_MAX)
         remove_note(history, find_shortest_note(history));
     history->notes[history->note_count++] = note;
+}
+
+const struct key_note *key_find_longest_note(const struct key_history *history)
+{
+    const struct key_note *longest = NULL;
+    for (const struct key_note *note = history->notes; note < history->notes + history->note_count;
+         note++)
+        if (!longest || note->until_ms - note->since_ms > longest->until_ms - longest->since_ms)
+            longest = note;
+    return longest;
+}
+
+void key_restore_note(struct key_history *history, struct key_note note, int64_t now_ms)
+{
+    assert(history->note_count == 0 && note.until_ms <= now_ms);
+    history->notes[history->note_count++] = note;
+    history->keeps_notes_until_ms = now_ms + NOTE_KEPT_MS;
 }
 
 /* --- votes --- */

@@ -93,6 +93,8 @@ struct key_history {
 
     struct key_note notes[KEY_NOTES_MAX];
     uint32_t note_count;
+    int64_t
+        keeps_notes_until_ms; /* a new agent needs time to read the blocks of a note that it has loaded */
     struct key_vote votes[KEY_VOTES_MAX]; /* those that might be foreign */
     uint32_t vote_count;
     uint64_t votes_taken;
@@ -110,6 +112,11 @@ bool key_awaits_reading(const struct key_history *history);
 void key_take_reading(struct key_history *history, const struct key_reading *reading);
 /* Takes note that the agent starts the node, right after a reading. */
 void key_note_start(struct key_history *history);
+
+/* Returns the note that has lasted longest, which is the one to keep for the next agent; NULL if there is none. */
+const struct key_note *key_find_longest_note(const struct key_history *history);
+/* Takes the note of the previous agent, before the first reading. The host must not have booted since. */
+void key_restore_note(struct key_history *history, struct key_note note, int64_t now_ms);
 
 /* Accounts for all signatures up to this time, and forgets what the node has signed: the operator has released the key, or the signing
  * state or the network has begun again. */

@@ -312,6 +312,7 @@ add_library(stagger_node STATIC
     guard/cause.c
     guard/guard.c
     guard/key.c
+    guard/key_note.c
     guard/key_reading.c
     guard/key_record.c
     guard/key_scan.c

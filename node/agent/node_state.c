@@ -3,6 +3,7 @@
 
 #include "node/agent/internal.h"
 #include "node/guard/guard.h"
+#include "node/guard/witness.h"
 
 /* The chain counts as stopped only after this long if no operator has asked for work since its last
  * block. If all who wait for a turn began, a stumble would become a halt. */
@@ -92,7 +93,9 @@ static struct node_answer read_answer_from_comparison(const struct agent *agent)
                                  .address = own->status.address};
     for (uint32_t i = 0; i < all->count; i++) {
         uint64_t latest = (uint64_t)all->witnesses[i].status.latest_height;
-        if (all->witnesses[i].answered && latest > answer.head.n)
+        bool counts = i == 0 || (all->witnesses[i].verdict == CHAIN_WELL &&
+                                 witness_is_other_current(agent, i));
+        if (all->witnesses[i].answered && counts && latest > answer.head.n)
             answer.head = height_at(latest);
     }
     return answer;

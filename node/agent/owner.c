@@ -187,11 +187,18 @@ static void kill_second_signer(struct agent *agent)
         agent_begin_held_stop(agent);
 }
 
+/* Returns whether systemd or Docker is about to restart a node whose key signs elsewhere. Such a start would not pass the gate. */
+static bool will_supervisor_start_second_signer(const struct agent *agent)
+{
+    return guard_signs_elsewhere(agent) && !runtime_traits(agent->runtime)->is_parent &&
+           agent->node.step == STEP_NONE && runtime_health(agent->runtime) == RUNTIME_STARTING;
+}
+
 /* Returns whether the node has to be killed now. One that was seen down since its last kill has been started again. */
 static bool is_kill_due(struct agent *agent)
 {
     int64_t *killed_ms = &agent->node.killed_ms;
-    if (!guard_does_second_signer_run(agent)) {
+    if (!guard_does_second_signer_run(agent) && !will_supervisor_start_second_signer(agent)) {
         *killed_ms = 0;
         return false;
     }

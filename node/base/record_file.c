@@ -81,6 +81,7 @@ bool record_save_part(const char *dir, enum record_part part, json_t *value, str
     json_t *file = read_content(dir, RECORD_FILE, false);
     if (!json_is_object(file))
         file = create_record(file != NULL);
+    json_set(file, "version", json_integer(VERSION)); /* a later one has been kept aside */
     if (value)
         json_set(file, parts[part].key, value);
     else

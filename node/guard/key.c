@@ -296,6 +296,7 @@ void guard_poll_key(struct agent *agent)
     bool idles = agent_may_idle(agent) && key->history.latest.node == KEY_NODE_VOTING;
     if (key->is_unsaved)
         key_save_record(agent);
+    key_keep_note(agent, false);
     if (!is_current || now_ms - key->identified_ms >= IDENTIFY_MS)
         key_identify(agent);
     if (key->ticket != 0 && now_ms - key->reading.at_ms >= ANSWER_MS)
@@ -352,6 +353,7 @@ bool guard_open_key(struct agent *agent, struct fault *fault)
     key->hastes_until_ms = key->opened_ms + KEY_FIRST_WAIT_MS;
     key->scan = key_scan_create(&config);
     key_identify(agent);
+    key_load_note(agent);
     if (!wake_open(&key->wake, agent->loop, begin_reading, agent, fault))
         return false;
     wake_set(key->wake, 0);
@@ -363,6 +365,8 @@ void guard_close_key(struct agent *agent)
     struct guard_key *key = &agent->guard.key;
     if (key->evidence.is_open || key->is_unsaved)
         key_save_record(agent);
+    if (key->scan)
+        key_keep_note(agent, true);
     cancel_reading(agent);
     wake_destroy(&key->wake);
     key_scan_destroy(&key->scan);

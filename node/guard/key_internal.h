@@ -4,7 +4,8 @@
  *     key.c          which key is watched, when the node is read and the sources are asked, and the verdict
  *     key_reading.c  one look at the signing state and the node
  *     key_scan.h     the key's signatures in the sources' blocks
- *     key_record.c   what has to outlast the agent */
+ *     key_record.c   the evidence, which has to outlast the agent
+ *     key_note.c     where the signing state stood in an outage, for the next agent */
 #ifndef STAGGER_NODE_GUARD_KEY_INTERNAL_H
 #define STAGGER_NODE_GUARD_KEY_INTERNAL_H
 
@@ -37,5 +38,12 @@ void key_complete_reading(const struct agent *agent, struct key_reading *reading
 void key_load_record(struct agent *agent);
 /* Writes key.json. If that fails, guard_poll_key() tries again. */
 void key_save_record(struct agent *agent);
+
+/* --- key_note.c --- */
+
+/* Call it once, when the key is identified and nothing has been read yet. */
+void key_load_note(struct agent *agent);
+/* Writes or removes key-note.json if that is due. On an idle chain the state stands still all the time, so only the last chance writes it. */
+void key_keep_note(struct agent *agent, bool is_last_chance);
 
 #endif

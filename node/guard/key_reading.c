@@ -21,6 +21,16 @@ void key_locate_state_file(struct agent *agent)
     key->state_path = strdup(path);
 }
 
+/* Returns whether only the operator's health check says that the node is down. That can fail while the node signs, and without the
+ * signing state nothing would show that. */
+static bool is_exit_unproven(const struct agent *agent)
+{
+    const struct key_history *history = &agent->guard.key.history;
+    return runtime_driver(agent->settings)->runs_commands && !agent->guard.signing.was_stopped &&
+           !agent_is_in_maintenance(agent) &&
+           (!history->latest.has_file || history->is_file_unused);
+}
+
 /* Returns whether the node is down, even if it only waits for its supervisor to start it again. In a maintenance it is, unless something
  * shows that it runs: not every driver can tell. */
 static bool is_node_down(const struct agent *agent)
@@ -82,7 +92,7 @@ struct key_reading key_begin_reading(const struct agent *agent)
 
 enum key_node key_judge_unheard_node(const struct agent *agent)
 {
-    return is_node_down(agent) ? KEY_NODE_DOWN : KEY_NODE_SILENT;
+    return is_node_down(agent) && !is_exit_unproven(agent) ? KEY_NODE_DOWN : KEY_NODE_SILENT;
 }
 
 void key_complete_reading(const struct agent *agent, struct key_reading *reading,

@@ -7,8 +7,9 @@
 
 #include "coord/source.h"
 
-#define PRECOMMIT 3   /* the step of a commit's votes in a signing state */
-#define FRESH_MS 1500 /* a round that ended so lately need not be repeated for a start */
+#define PRECOMMIT 3     /* the step of a commit's votes in a signing state */
+#define FRESH_MS 1500   /* a round that ended so lately need not be repeated for a start */
+#define NOTE_BLOCKS 512 /* that are searched for the previous agent's note */
 #define SOURCES_MAX (RPC_ENDPOINTS_MAX + SETTINGS_LIST_MAX)
 
 enum source_kind { SOURCE_OWN, SOURCE_OTHER, SOURCE_MEMBER };
@@ -33,7 +34,8 @@ struct source {
     char *url;       /* of the own node or a member */
     struct rpc *rpc; /* for that URL, from its first use; or the agent's */
     uint32_t endpoint;
-    bool has_no_commits; /* it refuses them, and gives blocks */
+    bool has_no_commits;  /* it refuses them, and gives blocks */
+    bool is_listed_twice; /* this member is in chain.others too, and must not confirm itself */
     struct source_memory seen;
     /* These serve the round in progress. */
     struct rpc *called; /* NULL: there is no round */
@@ -193,7 +195,10 @@ static void continue_with_next_commit(struct source *source)
         seen->read_to = source->height;
     if (seen->read_from == 0)
         seen->read_from = source->height;
-    uint64_t next = height_before(height_at(seen->head), KEY_QUIET_BLOCKS).n;
+    bool has_loaded_note =
+        zclock_mono() < source->scan->config.history->keeps_notes_until_ms && above > 0;
+    uint64_t next =
+        height_before(height_at(seen->head), has_loaded_note ? NOTE_BLOCKS : KEY_QUIET_BLOCKS).n;
     if (next <= above)
         next = above + 1 < seen->head ? above + 1 : seen->head - 1;
     if (next <= seen->read_to)
@@ -438,7 +443,8 @@ struct key_sight key_scan_summarize(const struct key_scan *scan, uint64_t foreig
     const struct sources all = {shown, scan->count, {zclock_time()}, scan->wish.pace_ms};
     uint64_t lowest_head = UINT64_MAX;
     for (uint32_t i = 1; i < scan->count; i++)
-        shown[i] = scan->sources[i].seen.head_time;
+        if (!scan->sources[i].is_listed_twice)
+            shown[i] = scan->sources[i].seen.head_time;
     for (uint32_t i = 1; i < scan->count; i++) {
         const struct source *source = &scan->sources[i];
         const struct source_memory *seen = &source->seen;
@@ -488,6 +494,18 @@ static void add_direct_source(struct key_scan *scan, enum source_kind kind, cons
     assert(source->url);
 }
 
+static bool is_in_others(const struct settings *settings, const char *url)
+{
+    const char *others[SETTINGS_LIST_MAX];
+    uint32_t count = settings_list(settings, SETTING_CHAIN_OTHERS, others);
+    size_t length = strlen(url) - (url[strlen(url) - 1] == '/');
+    for (uint32_t i = 0; i < count; i++)
+        if (strncmp(others[i], url, length) == 0 &&
+            strspn(others[i] + length, "/") == strlen(others[i] + length))
+            return true;
+    return false;
+}
+
 struct key_scan *key_scan_create(const struct key_scan_config *config)
 {
     const char *members[SETTINGS_LIST_MAX];
@@ -504,8 +522,10 @@ struct key_scan *key_scan_create(const struct key_scan_config *config)
     for (uint32_t i = 1; i < endpoints; i++)
         scan->sources[scan->count++] =
             (struct source){.scan = scan, .kind = SOURCE_OTHER, .rpc = config->rpc, .endpoint = i};
-    for (uint32_t i = 0; i < member_count; i++)
+    for (uint32_t i = 0; i < member_count; i++) {
         add_direct_source(scan, SOURCE_MEMBER, members[i]);
+        scan->sources[scan->count - 1].is_listed_twice = is_in_others(config->settings, members[i]);
+    }
     return scan;
 }
 

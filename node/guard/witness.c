@@ -110,7 +110,7 @@ void witness_read_own_nodes(struct agent *agent, const char *home)
 bool witness_is_other_current(const struct agent *agent, uint32_t endpoint)
 {
     const struct chain_comparison *all = chain_comparison(agent->chain);
-    struct instant shown[RPC_ENDPOINTS_MAX] = {agent->alarm.latest.time};
+    struct instant shown[RPC_ENDPOINTS_MAX] = {agent->alarm.sight.block.time};
     const struct sources sources = {shown, all->count, agent_now(), agent_pace_ms(agent)};
     for (uint32_t i = 0; i < all->count; i++) {
         const struct chain_witness *one = &all->witnesses[i];
@@ -119,7 +119,11 @@ bool witness_is_other_current(const struct agent *agent, uint32_t endpoint)
         if (counts && one->status.latest_time_ms > shown[i].ms)
             shown[i].ms = one->status.latest_time_ms;
     }
-    return source_is_witness(&sources, endpoint);
+    bool is_witness = source_is_witness(&sources, endpoint);
+    shown[0] =
+        agent->alarm.latest
+            .time; /* from any source, so it can show that this one is behind, but confirms nothing */
+    return is_witness && !source_is_behind(&sources, endpoint);
 }
 
 void witness_take_others(struct agent *agent)

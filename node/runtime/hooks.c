@@ -113,7 +113,7 @@ static struct errand *start_run(struct run *run, char **words, const struct runt
         .timeout_ms = settings_ms(runtime->config.settings, SETTING_HOOKS_TIMEOUT),
         .dir = runtime->dir,
         .output = "commands.log",
-        .mark = job ? "command.pid" : NULL,
+        .mark = run == runtime->runs ? "command.pid" : NULL,
         .as_agent = true,
         .owner = run,
         .line = job ? on_run_line : NULL,
@@ -122,10 +122,9 @@ static struct errand *start_run(struct run *run, char **words, const struct runt
     return errand_run(&config, fault);
 }
 
-void runtime_run(struct runtime *runtime, enum setting setting, const struct runtime_job *job,
-                 runtime_run_done *done, void *driver)
+static void begin_run(struct runtime *runtime, struct run *run, enum setting setting,
+                      const struct runtime_job *job, runtime_run_done *done, void *driver)
 {
-    struct run *run = &runtime->runs[job ? 0 : 1];
     struct fault fault = {""};
     const char *text = settings_text(runtime->config.settings, setting);
     assert(!run->done);
@@ -138,4 +137,24 @@ void runtime_run(struct runtime *runtime, enum setting setting, const struct run
     record_run_result(run, !text, text ? fault.text : "nothing to do");
     run->due = true;
     wake_set(runtime->wake, 0);
+}
+
+void runtime_run(struct runtime *runtime, enum setting setting, const struct runtime_job *job,
+                 runtime_run_done *done, void *driver)
+{
+    begin_run(runtime, &runtime->runs[job ? 0 : 1], setting, job, done, driver);
+}
+
+static void report_stop_during_step(void *runtime, bool ok, const char *text)
+{
+    (void)ok; /* the owner asks again for as long as the node runs */
+    runtime_changed(runtime, "%s", text);
+}
+
+void runtime_run_stop_during_step(struct runtime *runtime)
+{
+    const struct runtime_job job = {.step = STEP_STOP, .target = ""};
+    if (!runtime->runs[2].done)
+        begin_run(runtime, &runtime->runs[2], SETTING_COMMAND_STOP, &job, report_stop_during_step,
+                  runtime);
 }

@@ -55,7 +55,7 @@ struct runtime {
     char checked_target[RUNTIME_TARGET_MAX];
     char checked_text[RUNTIME_TEXT_MAX];
 
-    struct run runs[2]; /* of the step, of health */
+    struct run runs[3]; /* of the step, of health, of a stop that cannot wait for the step */
     enum runtime_health told;
     char told_text[RUNTIME_TEXT_MAX];
     uint64_t falls;
@@ -76,5 +76,8 @@ MUST_CHECK bool runtime_save_note(struct runtime *runtime, const char *target, c
                                   const char *word);
 /* Takes them from the note of an earlier agent. */
 void runtime_read_note(struct runtime *runtime, const char *line);
+
+/* Runs command.stop next to an installation or its hook, which is not interrupted. Does nothing while an earlier one is running. */
+void runtime_run_stop_during_step(struct runtime *runtime);
 
 #endif

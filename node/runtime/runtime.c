@@ -260,6 +260,9 @@ void runtime_kill(struct runtime *runtime)
 {
     if (runtime->driver->kill)
         runtime->driver->kill(runtime->state);
+    else if (runtime->driver->runs_commands && runtime->phase != PHASE_IDLE &&
+             runtime->job.step != STEP_STOP && !runtime_is_starting(runtime))
+        runtime_run_stop_during_step(runtime);
     if (runtime->phase == PHASE_IDLE || runtime->job.step != STEP_STOP)
         return;
     runtime->job.is_urgent = true;
@@ -450,7 +453,7 @@ static void on_wake(void *owner)
 {
     struct runtime *runtime = owner;
     bool ended = runtime->phase == PHASE_ENDED, checked = runtime->checked_due;
-    for (size_t i = 0; i < 2; i++)
+    for (size_t i = 0; i < sizeof runtime->runs / sizeof *runtime->runs; i++)
         if (runtime->runs[i].due)
             runtime_tell_run(&runtime->runs[i]);
     if (checked)
@@ -510,6 +513,7 @@ void runtime_destroy(struct runtime **pointer, bool stop_node)
     rollback_destroy(&runtime->rollback);
     errand_leave(&runtime->runs[0].errand);
     errand_cancel(&runtime->runs[1].errand);
+    errand_leave(&runtime->runs[2].errand);
     wake_destroy(&runtime->wake);
     host_lock_release(&runtime->hold);
     free(runtime->dir);

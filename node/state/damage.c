@@ -11,7 +11,9 @@
 #include "proto/base/shown.h"
 
 #define VERSION 1
-#define SIZE_LIMIT 65536
+#define SIZE_LIMIT 262144
+#define TEXT_RECORD                                                                                \
+    "host-boot" /* the only one that is not JSON: its version, two times and a boot id */
 #define ASIDE_NAME_MAX 80
 
 static const struct {
@@ -24,6 +26,9 @@ static const struct {
     {"height.json", "the switch at a height"},
     {"agreed.json", "an agreed height"},
     {"failure.json", "why the node has failed"},
+    {"services", "the other parts of a plan, and how far their installation is"},
+    {"docker-start", "how the node was started inside its container"},
+    {TEXT_RECORD, "whether this host was rebooted for agent.reboot_required"},
 };
 #define RECORD_COUNT (sizeof records / sizeof *records)
 
@@ -48,6 +53,14 @@ static enum damage judge_content(const char *text, size_t size)
         damage = DAMAGE_LATER;
     json_decref(content);
     return damage;
+}
+
+static enum damage judge_text(char *text, size_t size)
+{
+    char version[2], boot[2];
+    text[size < SIZE_LIMIT ? size : SIZE_LIMIT - 1] = '\0';
+    return sscanf(text, "%1[1] %*[-0-9] %*[-0-9] %1s", version, boot) == 2 ? DAMAGE_NONE
+                                                                           : DAMAGE_BROKEN;
 }
 
 static void describe_damage(const char *name, enum damage damage, const char *content,
@@ -83,7 +96,10 @@ void damage_check_file(struct agent *agent, const char *name, const char *conten
     bool is_missing = false;
     assert(text);
     bool is_read = file_load(agent_dir(agent), name, text, SIZE_LIMIT, &size, &is_missing, &fault);
-    enum damage damage = is_read ? judge_content(text, size) : DAMAGE_BROKEN;
+    enum damage damage = DAMAGE_BROKEN;
+    if (is_read)
+        damage =
+            strcmp(name, TEXT_RECORD) == 0 ? judge_text(text, size) : judge_content(text, size);
     free(text);
     if (is_missing || damage == DAMAGE_NONE)
         return;
@@ -94,6 +110,8 @@ void damage_check_file(struct agent *agent, const char *name, const char *conten
         agent_say(agent, LEVEL_UNUSUAL, "%s cannot be read or kept aside, so this is unknown: %s",
                   name, content);
 }
+
+_Static_assert(RECORD_COUNT *DAMAGE_COUNT <= 32, "each record and damage has a bit");
 
 static uint32_t get_bit(size_t record, enum damage damage)
 {

@@ -104,6 +104,7 @@ struct guard_key {
     bool is_in_doubt; /* the file that the node used has stood still while the key signed */
     bool is_unsaved;
     struct key_history history;
+    struct key_note saved_note; /* as key-note.json has it; all zero: there is no such file */
     /* These say what is watched. */
     bool is_local; /* the node has a key, and no remote signer */
     char address[2 * ADDRESS_SIZE + 1], chain_id[CHAIN_ID_MAX];

@@ -6,6 +6,7 @@
 #include "node/home/places.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
+#include "node/guard/witness.h"
 
 #define OPENS_MS 120000   /* a node that has nothing to convert answers by then */
 #define UNHEARD_MS 300000 /* half of the ten minutes that the SDK's default forgives */
@@ -79,12 +80,12 @@ bool at_height_lacks_version(const struct agent *agent)
     return state == READY_ABSENT || state == READY_UNFIT;
 }
 
-/* Returns whether any RPC other than the node's own answers. */
+/* Returns whether a node of chain.others can show if the chain continues. */
 static bool does_other_node_answer(const struct agent *agent)
 {
     const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
     for (uint32_t i = 1; all && i < all->count; i++)
-        if (all->witnesses[i].answered)
+        if (all->witnesses[i].verdict == CHAIN_WELL && witness_is_other_current(agent, i))
             return true;
     return false;
 }

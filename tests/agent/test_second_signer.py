@@ -1,8 +1,10 @@
 """Tests that no node starts while its key signs on a spare, and what the agent remembers of its signing state, on a Cosmos devnet."""
 import base64
+import contextlib
 import json
 import signal
 import socket
+import time
 import unittest
 
 from tests.runbook.world import World
@@ -229,6 +231,52 @@ class Hung(Case):
         self.assertNotIn("a different host signs", self.agent.log())
 
 
+class Outage(Case):
+    """The node is cut off from its peers, and there is no chain.others."""
+
+    def choose_settings(self):
+        self.set_last_block("all")
+        return {"chain.others": None}
+
+    def set_last_block(self, height):
+        new = self.home / "peers.new"
+        new.write_text(f"{height}\n")
+        new.rename(new.with_name("peers"))
+
+    def await_signing(self):
+        """A node with the file `peers` does not show its process id to the devnet."""
+        since = self.world.head()
+        self.agent.asked(lambda: self.does_node_answer() and self.world.signs(since) and self.agent.status()["stage"] == "running", "the node signs")
+
+    def cut_off(self):
+        self.set_last_block(self.world.head())
+        self.net.next_blocks(3, 1)
+
+    def heal_without_an_agent(self):
+        self.world.until((self.agent.dir / "key-note.json").exists, "the agent has noted where the state stands")
+        self.agent.kill()
+        self.set_last_block("all")
+        self.net.next_blocks(15, 1)
+        self.agent.start()
+
+    def test_the_next_agent_sees_the_spare(self):
+        self.cut_off()
+        self.spare.start()
+        signs_since = time.monotonic() * 1000
+        self.world.until(lambda: (note := self.agent.dir / "key-note.json").exists() and json.loads(note.read_text())["until_ms"] > signs_since,
+                         "the note covers the spare's signatures")
+        self.heal_without_an_agent()
+        self.await_alarm()
+        self.world.until(lambda: "is stopped at once" in self.agent.log(), "the node is killed")
+
+    def test_the_next_agent_stops_nothing_without_a_spare(self):
+        self.cut_off()
+        self.heal_without_an_agent()
+        self.await_signing()
+        self.net.next_blocks(6, 1)
+        self.assertNotIn("a different host signs", self.agent.log())
+
+
 class StuckOther(Case):
     """The only node of chain.others answers, and gets no more blocks."""
 
@@ -317,6 +365,31 @@ class Commands(Case):
         self.await_alarm()
         self.assertEqual(self.agent.command("unpause")[0], REFUSED)
         self.release()
+
+    def test_a_failing_health_check_is_no_proof_that_the_node_is_down(self):
+        broken = self.net.home / "broken"
+        with contextlib.ExitStack() as reachable:
+            proxy = reachable.enter_context(Proxy(self.net.urls[0]))
+            self.world.change(process__home=None, process__backups=None, chain__node=proxy.here, command__health=f"test ! -e {broken}")
+            self.await_signing()
+            broken.touch()
+        self.agent.until(lambda status: status["runtime"]["health"] == "down", "the health check fails")
+        self.net.next_blocks(20, 1)
+        self.assertNotIn("a different host signs", self.agent.log())
+
+    def test_a_node_that_an_installation_starts_is_stopped_during_it(self):
+        began, ends = self.net.home / "began", self.net.home / "ends"
+        self.world.change(command__reinit=f"sh -c 'touch {began}; until test -e {ends}; do sleep 0.2; done'")
+        self.addCleanup(ends.touch)
+        self.pause()
+        self.assertEqual(self.agent.command("reboot", "--to", "v2", "--end-maintenance")[0], 0)
+        self.world.until(began.exists, "the installation has begun")
+        self.spare.start()
+        self.await_alarm()
+        self.spare.stop()
+        self.net.node("start", 0)
+        self.agent.asked(lambda: not self.net.pid(0), "the node is stopped")
+        self.assertEqual(self.agent.status()["runtime"]["step"], "reinitialise")
 
     def test_a_node_that_was_down_is_started_by_the_release(self):
         self.pause()  # after a first turn, the agent no longer starts a node that someone has stopped

@@ -36,6 +36,8 @@ class Spare:
                 shutil.copytree(self.net.home_of(self.number) / folder, self.home / folder)
             config = self.home / "config/config.toml"
             config.write_text(config.read_text().replace(f":{self.port}", f":{self.port + PORT_OFFSET}"))
+            if (self.net.home_of(self.number) / "peers").exists():  # only then can both run at once
+                (self.home / "peers").write_text("all\n")
             self.net.hand("program", str(program))
         self.process = subprocess.Popen([program, "start", "--home", self.home], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         before = read_signed_height(self.home)
