@@ -160,6 +160,8 @@ void key_end_reading(struct agent *agent, const struct key_reading *reading)
     struct guard_key *key = &agent->guard.key;
     bool was_unused = key->history.is_file_unused;
     cancel_reading(agent);
+    key->has_seen_file_rise |=
+        key->history.latest.has_file && signing_is_lower(key->history.latest.file, reading->file);
     key_take_reading(&key->history, reading);
     judge_history(agent);
     if (key->history.is_file_unused != was_unused) {
@@ -321,7 +323,8 @@ void guard_take_commit(struct agent *agent, const struct feed_commit *shown)
         return;
     if (key->is_local)
         key_scan_take_commit(key->scan, shown);
-    if (!shown->is_own_latest || !source_is_block_recent(time, agent_now(), agent_pace_ms(agent)))
+    if (!shown->is_own_latest || !source_is_block_recent(time, agent_now(), agent_pace_ms(agent)) ||
+        key_is_answer_foreign(agent))
         return;
     /* The node has just answered with this block, so it need not be asked. */
     struct key_reading reading = key_begin_reading(agent);

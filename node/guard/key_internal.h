@@ -29,6 +29,9 @@ void key_locate_state_file(struct agent *agent);
 struct key_reading key_begin_reading(const struct agent *agent);
 /* Returns what a node is if it does not answer. */
 enum key_node key_judge_unheard_node(const struct agent *agent);
+/* Returns whether what answers at chain.node cannot be the node of this home, because the agent runs that itself, it is down, and
+ * the signing state has not risen. So it is on a host that was copied, with an address that still leads to the original. */
+bool key_is_answer_foreign(const struct agent *agent);
 /* Adds the node's answer to `status`, which can be NULL. Without one, the node is down only if it was when the reading began. */
 void key_complete_reading(const struct agent *agent, struct key_reading *reading,
                           const struct rpc_answer *answer);

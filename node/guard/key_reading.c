@@ -95,6 +95,12 @@ enum key_node key_judge_unheard_node(const struct agent *agent)
     return is_node_down(agent) && !is_exit_unproven(agent) ? KEY_NODE_DOWN : KEY_NODE_SILENT;
 }
 
+bool key_is_answer_foreign(const struct agent *agent)
+{
+    return runtime_driver(agent->settings)->is_parent && !agent->guard.key.has_seen_file_rise &&
+           guard_is_node_down(agent);
+}
+
 void key_complete_reading(const struct agent *agent, struct key_reading *reading,
                           const struct rpc_answer *answer)
 {
@@ -103,7 +109,7 @@ void key_complete_reading(const struct agent *agent, struct key_reading *reading
     bool answers = answer && answer->outcome == RPC_OK &&
                    reply_status(answer->result, &status, &ignored) && status.latest_height >= 0 &&
                    strcmp(status.chain_id, agent->guard.key.chain_id) == 0;
-    if (!answers) {
+    if (!answers || key_is_answer_foreign(agent)) {
         if (reading->node == KEY_NODE_DOWN)
             reading->node = key_judge_unheard_node(agent);
         reading->is_running = guard_is_node_seen_running(agent);

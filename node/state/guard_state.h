@@ -118,6 +118,7 @@ struct guard_key {
     uint64_t ticket;            /* while it waits for the answer */
     int64_t current_ms;         /* when the node last showed the chain's latest block */
     int64_t hastes_until_ms;
+    bool has_seen_file_rise;
     /* These serve starts and releases. */
     bool has_seen_node_run;
     int64_t opened_ms;

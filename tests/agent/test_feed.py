@@ -436,13 +436,15 @@ class Journals(FeedTest):
             self.assertIn(f"block {top} has hash", feed.fault)
 
     def test_a_network_that_begins_again(self):
-        """Its blocks are younger than those of the journal, and stand below them; one who still has the old chain is believed."""
+        """Its blocks are younger than those of the journal, and stand below them. A node that still has the old chain is believed only if
+        that chain has new blocks too."""
         history, trace, folder = self.read_to(150)
-        for top, old, end in ((3, False, "younger"), (200, False, "younger"), (3, True, "fork")):
+        restarted, continued, stuck = ("earliest_block_time", "latest_block_time"), ("latest_block_time",), ()
+        for top, other, end in ((3, restarted, "younger"), (200, restarted, "younger"), (3, stuck, "younger"), (3, continued, "fork")):
             nodes = [Node(history, top=top), Node(history)]
-            for node in nodes[:1] if old else nodes:
+            for node, new_times in zip(nodes, (restarted, other)):
                 status = node.status({})
-                for key in ("earliest_block_time", "latest_block_time"):
+                for key in new_times:
                     status["sync_info"][key] = "2040-01-01T00:00:00Z"
                 node.status = lambda _params, status=status: status
             feed = Feed(trace[0], nodes, *self.WORDS, "--journal", folder, *([] if end == "younger" else ["--until", "151"]))
