@@ -289,8 +289,10 @@ static bool is_raised_by_another(const struct key_reading *before, const struct 
     bool answers = now->node == KEY_NODE_SYNCING || now->node == KEY_NODE_VOTING;
     bool is_busy = now->node == KEY_NODE_SILENT && now->is_running;
     bool has_voted = (now->node == KEY_NODE_VOTING || is_busy) && before->node != KEY_NODE_DOWN;
+    bool can_compare =
+        before->at_ms != 0 || now->node == KEY_NODE_DOWN; /* a loaded note is of a node that ran */
     return (answers && now->file.height > now->height + 1) ||
-           (signing_is_lower(before->file, now->file) && !has_voted);
+           (can_compare && signing_is_lower(before->file, now->file) && !has_voted);
 }
 
 /* Returns whether the key signs the node's latest blocks, while the file stays far below them (H4). */

@@ -149,7 +149,7 @@ static void judge_unused_file(struct agent *agent)
     struct guard_key *key = &agent->guard.key;
     key_identify(agent);
     if (!key->is_local || !runtime_driver(agent->settings)->is_parent ||
-        !agent->guard.signing.has_risen)
+        !agent->guard.signing.has_risen || key->is_path_new)
         return;
     key->is_in_doubt = true;
     agent->log.urgent++;
@@ -160,8 +160,10 @@ void key_end_reading(struct agent *agent, const struct key_reading *reading)
     struct guard_key *key = &agent->guard.key;
     bool was_unused = key->history.is_file_unused;
     cancel_reading(agent);
-    key->has_seen_file_rise |=
-        key->history.latest.has_file && signing_is_lower(key->history.latest.file, reading->file);
+    if (key->history.latest.has_file && signing_is_lower(key->history.latest.file, reading->file)) {
+        key->has_seen_file_rise = true;
+        key->is_path_new = false;
+    }
     key_take_reading(&key->history, reading);
     judge_history(agent);
     if (key->history.is_file_unused != was_unused) {

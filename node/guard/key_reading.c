@@ -13,12 +13,11 @@ void key_locate_state_file(struct agent *agent)
     struct guard_key *key = &agent->guard.key;
     const char *home = place_home(agent->settings);
     char path[PLACE_MAX];
+    if (home)
+        place_signed(home, path);
+    key->is_path_new |= home && key->state_path && strcmp(key->state_path, path) != 0;
     free(key->state_path);
-    key->state_path = NULL;
-    if (!home)
-        return;
-    place_signed(home, path);
-    key->state_path = strdup(path);
+    key->state_path = home ? strdup(path) : NULL;
 }
 
 /* Returns whether only the operator's health check says that the node is down. That can fail while the node signs, and without the

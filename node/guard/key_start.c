@@ -49,6 +49,7 @@ void guard_note_key_start(struct agent *agent)
     struct guard_key *key = &agent->guard.key;
     struct key_reading reading = key_begin_reading(agent);
     reading.node = key_judge_unheard_node(agent);
+    reading.is_running = guard_is_node_seen_running(agent);
     key_end_reading(agent, &reading);
     key_note_start(&key->history);
     key->gate_since_ms = key->current_ms = 0;

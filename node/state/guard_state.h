@@ -110,6 +110,8 @@ struct guard_key {
     char address[2 * ADDRESS_SIZE + 1], chain_id[CHAIN_ID_MAX];
     struct instant genesis;
     char *state_path; /* NULL: the node's home is not known */
+    bool
+        is_path_new; /* config.toml names a different file than before, which a running node does not use yet */
     int64_t identified_ms;
     /* These serve the readings and the sources. */
     struct key_scan *scan;

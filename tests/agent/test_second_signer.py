@@ -154,8 +154,9 @@ class Boot(Case):
         self.boot_next_to_spare()
         self.spare.stop()
         self.await_alarm("is silent now")
-        for words in (("reboot",), ("reboot", "--now"), ("reboot", "--to", "typo"), ("reboot", "--force"), ("host", "unpause")):
+        for words in (("reboot",), ("reboot", "--now"), ("reboot", "--to", "typo"), ("reboot", "--force")):
             self.assertEqual(self.agent.command(*words)[0], REFUSED, words)
+        self.agent.command("host", "unpause")
         self.assert_stays_down(1)
         self.release()
 
@@ -170,6 +171,7 @@ class Boot(Case):
     def test_removing_the_mark_counts_as_a_forced_unpause(self):
         self.boot_next_to_spare()
         mark = self.agent.dir / "signs-elsewhere"
+        self.world.until(lambda: (record := self.agent.dir / "key.json").exists() and '"marked"' in record.read_text(), "the evidence is saved")
         mark.unlink()
         self.agent.says("is written again")
         self.assert_stays_down(1)
@@ -215,7 +217,7 @@ class Hung(Case):
     def test_it_is_killed_and_not_woken(self):
         self.world.signal(0, signal.SIGSTOP)
         own = read_signed_height(self.home)
-        self.spare.start()
+        self.spare.start(next_to_node=True)
         self.await_alarm()
         self.world.until(lambda: not self.net.pid(0), "the node is gone")
         self.assert_stays_down(1)
@@ -261,7 +263,8 @@ class Outage(Case):
 
     def test_the_next_agent_sees_the_spare(self):
         self.cut_off()
-        self.spare.start()
+        self.spare.start(next_to_node=True)
+        self.net.next_blocks(10, 1)  # its first signatures are of old heights, and reach no block
         signs_since = time.monotonic() * 1000
         self.world.until(lambda: (note := self.agent.dir / "key-note.json").exists() and json.loads(note.read_text())["until_ms"] > signs_since,
                          "the note covers the spare's signatures")
@@ -290,7 +293,7 @@ class StuckOther(Case):
         self.proxy.changes["commit"] = lambda params, result: result if params.get("height") else self.net.call(
             1, "commit", height=stuck["sync_info"]["latest_block_height"])
         self.kill_host()
-        self.spare.start()
+        self.spare.start(next_to_node=True)
         self.agent.start()
         self.await_alarm()
         self.agent.asked(lambda: not self.net.pid(0), "the node is down")

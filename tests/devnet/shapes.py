@@ -248,8 +248,9 @@ def kira_history(say):
         me.run(unpause(me))
         timeout_in_block(net, me)
         net.node("stop", 3)
-        net.wait_height(50)
-        real, heights = union(KIRA), range(1, 50)
+        last = max(50, int(net.call(0, "status")["sync_info"]["latest_block_height"]) + 30)  # on a busy machine the stop comes late
+        net.wait_height(last)
+        real, heights = union(KIRA), range(1, last)
         live = {m: [net.call(0, m, height=str(h)) for h in heights] for m in ("block", "block_results", "validators")}
         with say("who did not sign is absent as in a real block"):
             assert sum(without_absent(block) for block in live["block"]) > 20

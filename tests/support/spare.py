@@ -28,15 +28,16 @@ class Spare:
     def __exit__(self, *_: object) -> None:
         self.stop()
 
-    def start(self) -> None:
-        """Starts it, the first time on a copy of the validator's home, and waits until it has signed a few blocks."""
+    def start(self, next_to_node: bool = False) -> None:
+        """Starts it, the first time on a copy of the validator's home, and waits until it has signed a few blocks. The devnet lets two nodes
+        run with one key only with `next_to_node`."""
         program = self.net.home / "spare-program"
         if not self.home.exists():
             for folder in ("config", "data"):
                 shutil.copytree(self.net.home_of(self.number) / folder, self.home / folder)
             config = self.home / "config/config.toml"
             config.write_text(config.read_text().replace(f":{self.port}", f":{self.port + PORT_OFFSET}"))
-            if (self.net.home_of(self.number) / "peers").exists():  # only then can both run at once
+            if next_to_node:
                 (self.home / "peers").write_text("all\n")
             self.net.hand("program", str(program))
         self.process = subprocess.Popen([program, "start", "--home", self.home], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
