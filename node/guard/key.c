@@ -317,6 +317,14 @@ static void on_vote_found(void *owner)
     wake_set(((struct agent *)owner)->guard.key.wake, 0);
 }
 
+/* Returns whether a node with this latest block might be about to reach the chain, and to vote there. One that is hours behind is not, and
+ * the feed's commits are enough until it comes near. */
+static bool is_near_but_behind(const struct agent *agent, struct instant time)
+{
+    return !source_is_block_recent(time, agent_now(), agent_pace_ms(agent)) &&
+           instant_since(agent_now(), time) < HASTE_NEAR_MS;
+}
+
 void guard_take_commit(struct agent *agent, const struct feed_commit *shown)
 {
     struct guard_key *key = &agent->guard.key;
@@ -325,8 +333,7 @@ void guard_take_commit(struct agent *agent, const struct feed_commit *shown)
         return;
     if (key->is_local)
         key_scan_take_commit(key->scan, shown);
-    if (!shown->is_own_latest || !source_is_block_recent(time, agent_now(), agent_pace_ms(agent)) ||
-        key_is_answer_foreign(agent))
+    if (!shown->is_own_latest || is_near_but_behind(agent, time) || key_is_answer_foreign(agent))
         return;
     /* The node has just answered with this block, so it need not be asked. */
     struct key_reading reading = key_begin_reading(agent);
