@@ -7,6 +7,7 @@
 #include "node/setup/program.h"
 #include "node/history/history.h"
 #include "proto/base/input.h"
+#include "proto/base/option.h"
 #include "sim/demo/demo.h"
 #include "sim/devnet/devnet.h"
 #include "sim/run/sim.h"
@@ -127,7 +128,8 @@ static int command_help(int argc, char **argv)
     puts("usage: stagger COMMAND [OPTIONS]\n");
     for (size_t i = 0; i < ROW_COUNT; i++)
         printf("  %-16s %s\n", rows[i].name, rows[i].about);
-    puts("\n`stagger COMMAND --help` lists the options of a command.");
+    puts("\n`stagger COMMAND --help` shows examples and the usual options of a command.\n"
+         "`stagger COMMAND --help --all` lists all its options.");
     return written();
 }
 
@@ -192,6 +194,10 @@ int main(int argc, char **argv)
         strcmp(argv[2], "--all") != 0) { /* "help tx pause" is "tx pause --help" */
         memmove(argv + 1, argv + 2, (size_t)(argc - 2) * sizeof *argv);
         argv[argc - 1] = "--help";
+    }
+    if (argc > 2 && strcmp(argv[1], "--all") == 0 && option_is_help(argv[2])) {
+        argv[1] = "--help";
+        argv[2] = "--all";
     }
     node_options_set_unit_reader(node_read_unit_command);
     const char *name = usual_name(argv[1]);

@@ -13,6 +13,7 @@
 #include "proto/base/shown.h"
 #include "node/base/rights.h"
 #include "node/command/examples.h"
+#include "proto/base/option.h"
 
 #define LINE_BYTES 4096
 
@@ -63,7 +64,7 @@ static int print_family_help(const struct command *family)
 {
     const struct command *one;
     puts(family->family->begin);
-    examples_print(family->name);
+    examples_print(stdout, family->name);
     for (int i = 0; (one = get_subcommand_at(family, i)); i++) {
         const char *summary = family->family->list[i].summary,
                    *text = summary ? summary : one->about;
@@ -86,7 +87,7 @@ static int run_subcommand(const struct command *family, int argc, char **argv)
     struct input_nearest nearest = {word, NULL, 0};
     if (command)
         return command_do(command, argc - 1, argv + 1);
-    if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0)
+    if (option_is_help(word) || (argc > 2 && strcmp(word, "--all") == 0 && option_is_help(argv[2])))
         return print_family_help(family);
     for (int i = 0; (command = get_subcommand_at(family, i)); i++)
         input_nearest_offer(&nearest, get_subcommand_name(family, command));

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/base/option.h"
+
 #define SHOWN_MAX 3
 
 static const char *const examples[] = {
@@ -97,22 +99,20 @@ static bool begins_with_words(const char *text, const char *words)
     return strncmp(text, words, length) == 0 && (text[length] == ' ' || text[length] == '\0');
 }
 
-void examples_print(const char *command)
+void examples_print(FILE *out, const char *command)
 {
     int count = 0;
     for (const char *const *line = examples; *line && count < SHOWN_MAX; line++)
         if (begins_with_words(*line, command))
-            printf("%s    stagger %s\n", count++ ? "" : "Examples:\n", *line);
+            fprintf(out, "%s    stagger %s\n", count++ ? "" : "Examples:\n", *line);
     if (count > 0)
-        putchar('\n');
+        fputc('\n', out);
 }
 
 bool examples_use_option(const char *command, const char *option)
 {
     for (const char *const *line = examples; *line; line++)
-        for (const char *at = *line;
-             begins_with_words(*line, command) && (at = strstr(at, " --")) != NULL; at++)
-            if (begins_with_words(at + strlen(" --"), option))
-                return true;
+        if (begins_with_words(*line, command) && option_is_used_in(*line, option))
+            return true;
     return false;
 }

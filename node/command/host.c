@@ -234,7 +234,7 @@ static const struct command_option options[] = {
      offsetof(struct wishes, reboot_command), take_filled, .only = REBOOT},
     {"wait", NULL, "wait until all are back, and show progress", offsetof(struct wishes, wait),
      .only = UNPAUSE},
-    {"timeout", "TIME", "give up after this time; exit status 4 then",
+    {"timeout", "TIME", "give up after this time, and exit with status 4",
      offsetof(struct wishes, pause.timeout_ms), .rule = {VALUE_DURATION, 1, 365 * DAY_MS, NULL}},
     {0}};
 

@@ -72,7 +72,8 @@ static const struct command_option options[] = {
     {"cancel", NULL, "cancel the restart that is waiting for its turn",
      offsetof(struct wishes, cancel), .only = REBOOT},
     {"end-maintenance", NULL,
-     "end a maintenance by this restart; without it the restart is refused then",
+     "end the maintenance with this restart; without this option, a restart is refused "
+     "during a maintenance",
      offsetof(struct wishes, end_maintenance), .only = REBOOT | ROLLBACK},
     {"no-budget", NULL,
      "keep the new version however many blocks it misses, for a migration that is known to be long; the chain might jail the validator",
@@ -86,10 +87,11 @@ static const struct command_option options[] = {
     {"restore", NULL,
      "after the trial: also bring back the data from before the patch, so that the node has to catch up",
      offsetof(struct wishes, restore), .only = ROLLBACK},
-    {"yes", NULL, "do not ask before data are replaced; only a terminal is asked",
+    {"yes", NULL, "do not ask before data are replaced; the question is only asked in a terminal",
      offsetof(struct wishes, yes), .only = ROLLBACK},
     {"dry-run", NULL,
-     "print the steps that the agent would take, with room, time and the way back; change nothing",
+     "print the steps that the agent would take, the disk space and time that they need, "
+     "and how to undo them; change nothing",
      offsetof(struct wishes, dry_run), .only = PAUSE | REBOOT | ROLLBACK, .is_in_full = true},
     {"until-boot", NULL,
      "return to the set by itself after this host has rebooted: `stagger pause --until-boot "
@@ -111,7 +113,7 @@ static const struct command_option options[] = {
      "or in progress, and the last work succeeded; idle: the same, but also after a failure; "
      "default done",
      offsetof(struct wishes, what), .only = WAIT, .rule = {VALUE_CHOICE, .words = states}},
-    {"timeout", "TIME", "stop waiting after this time; exit status 4 then",
+    {"timeout", "TIME", "stop waiting after this time, and exit with status 4",
      offsetof(struct wishes, timeout_ms), .only = PAUSE | UNPAUSE | REBOOT | ROLLBACK | WAIT,
      .rule = {VALUE_DURATION, 1, TIMEOUT_MAX_MS, NULL}},
     {"json", NULL, "print the agent's answers as JSON, one object on each line",

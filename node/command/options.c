@@ -11,6 +11,7 @@
 
 #define OPTIONS_OWN_MAX 48 /* more than any command has */
 #define VALUES_MAX 256
+#define HELP_LINES_MAX 60 /* without --all */
 
 extern char **environ;
 
@@ -298,7 +299,14 @@ static void node_tell(const struct settings *settings)
 
 /* --- help --- */
 
-static void setting_write(const struct setting_row *row)
+/* How much a help shows. The usual options and settings are those that the examples use. */
+enum help_extent {
+    HELP_EVERYTHING,
+    HELP_OWN_OPTIONS, /* all options of the command itself, and the usual settings */
+    HELP_USUAL_OPTIONS,
+};
+
+static void print_setting(FILE *out, const struct setting_row *row)
 {
     char expected[VALUE_EXPECTED_MAX], help[600];
     struct setting_row as_flag = *row;
@@ -310,45 +318,85 @@ static void setting_write(const struct setting_row *row)
     snprintf(help, sizeof help, "%s: %s%s%s [%s.%s]", row->help, expected,
              row->fallback ? ", default " : "", row->fallback ? row->fallback : "", row->section,
              row->key);
-    option_help(stdout, row->flag, as_flag.argument, help);
+    option_help(out, row->flag, as_flag.argument, help);
 }
 
 /* Lists the command's own options that its examples use, or the others. Returns how many. */
-static uint32_t print_own_options(const struct reading *reading, bool are_usual)
+static uint32_t print_own_options(FILE *out, const struct reading *reading, bool are_usual)
 {
     uint32_t count = 0;
     for (const struct option_row *row = reading->list; row < reading->list + reading->own_count;
          row++) {
         if (examples_use_option(reading->call->command->name, row->name) != are_usual)
             continue;
-        option_help(stdout, row->name, row->argument, row->help);
+        option_help(out, row->name, row->argument, row->help);
         count++;
     }
     return count;
 }
 
-static void help_write(const struct reading *reading)
+/* Lists the command's settings and --config: all of them, or those that its examples use. */
+static void print_settings(FILE *out, const struct reading *reading, bool shows_all)
+{
+    const char *command = reading->call->command->name;
+    const char *heading = "\nSettings. Each is also [section.key] in the configuration file, and\n"
+                          "STAGGER_SECTION_KEY in the environment:\n";
+    for (uint32_t i = reading->own_count; i <= reading->config; i++) {
+        if (!shows_all && !examples_use_option(command, reading->list[i].name))
+            continue;
+        fputs(heading, out);
+        heading = "";
+        if (i < reading->config)
+            print_setting(out, setting_row(reading->settings[i - reading->own_count]));
+        else
+            option_help(out, "config", "FILE",
+                        "the configuration file; default $STAGGER_CONFIG, else "
+                        "/etc/stagger/agent.conf unless ./stagger has an agent");
+    }
+}
+
+static void print_help(FILE *out, const struct reading *reading, enum help_extent extent)
 {
     const struct command *command = reading->call->command;
-    printf("usage: stagger %s%s%s [OPTIONS]\n\n", command->name, command->operand ? " " : "",
-           command->operand ? command->operand : "");
-    examples_print(command->name);
-    printf("%s\n\n", command->about);
-    uint32_t usual = print_own_options(reading, true);
-    if (usual > 0 && usual < reading->own_count)
-        puts("\nMore options:");
-    (void)print_own_options(reading, false);
-    option_help(stdout, "help", NULL, "show this text");
-    if (command->input->bare && reading->setting_count == 0)
-        return;
-    puts("\nSettings, each with its [section.key] in the configuration file; they can also be set "
-         "in the environment,\nas STAGGER_SECTION_KEY:");
-    for (uint32_t i = 0; i < reading->setting_count; i++)
-        setting_write(setting_row(reading->settings[i]));
-    option_help(
-        stdout, "config", "FILE",
-        "the configuration file; default $STAGGER_CONFIG, else /etc/stagger/agent.conf unless "
-        "./stagger has an agent");
+    fprintf(out, "usage: stagger %s%s%s [OPTIONS]\n\n", command->name, command->operand ? " " : "",
+            command->operand ? command->operand : "");
+    examples_print(out, command->name);
+    fprintf(out, "%s\n\n", command->about);
+    uint32_t usual = print_own_options(out, reading, true);
+    if (extent != HELP_USUAL_OPTIONS) {
+        if (usual > 0 && usual < reading->own_count)
+            fputs("\nMore options:\n", out);
+        (void)print_own_options(out, reading, false);
+    }
+    option_help(out, "help", NULL, "show this text");
+    if (!command->input->bare || reading->setting_count > 0)
+        print_settings(out, reading, extent == HELP_EVERYTHING);
+    if (extent != HELP_EVERYTHING)
+        option_print_full_help_hint(out, command->name);
+}
+
+static size_t count_help_lines(const struct reading *reading, enum help_extent extent)
+{
+    char *text = NULL;
+    size_t size = 0, lines = 0;
+    FILE *memory = open_memstream(&text, &size);
+    assert(memory);
+    print_help(memory, reading, extent);
+    fclose(memory);
+    for (size_t i = 0; i < size; i++)
+        lines += text[i] == '\n';
+    free(text);
+    return lines;
+}
+
+/* Returns the fullest help that fits into HELP_LINES_MAX lines. With --all there is no limit. */
+static enum help_extent choose_help_extent(const struct reading *reading)
+{
+    if (option_wants_full_help(reading->call->argc, reading->call->argv) ||
+        count_help_lines(reading, HELP_EVERYTHING) <= HELP_LINES_MAX)
+        return HELP_EVERYTHING;
+    return count_help_lines(reading, HELP_OWN_OPTIONS) <= HELP_LINES_MAX ? HELP_OWN_OPTIONS
+                                                                         : HELP_USUAL_OPTIONS;
 }
 
 /* --- all of it --- */
@@ -361,7 +409,7 @@ bool command_read(struct command_call *call)
     list_build(&reading);
     bool good = words_read(&reading, &help);
     if (good && help)
-        help_write(&reading);
+        print_help(stdout, &reading, choose_help_extent(&reading));
     else if (good && read_or_note_sources(&reading) && given_take(&reading) && words_fit(call)) {
         *call->fault.text = '\0'; /* what was passed over */
         node_tell(call->settings);

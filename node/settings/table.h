@@ -29,9 +29,9 @@
 
 /* [chain] */
 IS_CHOICE(CHAIN_KIND, "chain", "kind", "chain", "kira", chain_names, "KIND",
-          "which chain it is; commands ask the node if this is not set")
+          "the kind of chain; if it is not set, commands ask the node")
 IS_TEXT(CHAIN_ID, "chain", "id", "chain-id", NULL, 1, 50, "ID",
-        "chain id that the nodes must have; default the one that they report")
+        "the chain id that the nodes must have; by default the one that they report")
 IS_URL(CHAIN_NODE, "chain", "node", "node", "http://127.0.0.1:26657", "RPC of your own node")
 SETTING(CHAIN_OTHERS, "chain", "others", "others", SETTING_IS_URLS, NULL, 0, SETTINGS_LIST_MAX,
         NULL, "URLS", "RPC of other nodes, for comparison and as a fallback")
@@ -55,11 +55,12 @@ IS_PATH(ACCOUNT_KEYS_DIR, "account", "keys_dir", "keys-dir", NULL, "DIR", "folde
 IS_PATH(ACCOUNT_KEY_FILE, "account", "key_file", "key-file", NULL, "FILE",
         "raw private key, 64 hex digits, readable only by you")
 IS_COMMAND(ACCOUNT_SIGNER, "account", "signer", "signer", NULL,
-           "command that signs, so that the key stays there")
+           "an external command that signs transactions, so that the key stays outside of "
+           "stagger")
 IS_DURATION(ACCOUNT_SIGNER_TIMEOUT, "account", "signer_timeout", "signer-timeout", "30s", 100,
             600000, "how long to wait for the signer")
 IS_PATH(ACCOUNT_PASSPHRASE_FILE, "account", "passphrase_file", "passphrase-file", NULL, "FILE",
-        "its first line is the passphrase of the key")
+        "file whose first line is the passphrase of the key")
 IS_WHOLE(ACCOUNT_PASSPHRASE_FD, "account", "passphrase_fd", "passphrase-fd", NULL, 0, 65535,
          "open file descriptor whose first line is the passphrase")
 
@@ -67,30 +68,35 @@ IS_WHOLE(ACCOUNT_PASSPHRASE_FD, "account", "passphrase_fd", "passphrase-fd", NUL
 IS_WHOLE(CHARTER_MIN_VALIDATORS, "charter", "min_validators", "min-validators", NULL, 1, 16384,
          "how many active validators the network needs; default the chain's")
 IS_WHOLE(CHARTER_EPOCH_BLOCKS, "charter", "epoch_blocks", "epoch-blocks", NULL, 2, 120,
-         "W, blocks of an epoch; default 3")
+         "how many blocks an epoch has (W); default 3")
 IS_WHOLE(CHARTER_LIVE_BLOCKS, "charter", "live_blocks", "live-blocks", NULL, 1, 10,
-         "k, how many of the latest commits tell who is live; default 3")
+         "a validator counts as live if it has signed one of this many latest blocks (k); "
+         "default 3")
 IS_WHOLE(CHARTER_ROUND_BLOCKS, "charter", "round_blocks", "round-blocks", NULL, 40, 2398,
-         "L, blocks of a round; default 1200")
+         "how many blocks a round has (L); default 1200")
 IS_WHOLE(CHARTER_JOINS_MAX, "charter", "joins_max", "joins-max", NULL, 3, 20,
-         "J, how often one validator can join in a round; default 8")
+         "how often one validator can join the queue in a round (J); default 8")
 IS_WHOLE(CHARTER_REFERENCE_BLOCKS, "charter", "reference_blocks", "reference-blocks", NULL, 80,
          UINT64_C(1) << 40,
-         "M, how many blocks the reference size looks back; default 7200, more if blocks are "
-         "faster than 6s")
+         "how many past blocks are used to find the network's reference size (M); default "
+         "7200, more if blocks are faster than 6s")
 SETTING(CHARTER_PHI, "charter", "phi", "phi", SETTING_IS_FRACTION, NULL, 2, 3, NULL, "FRACTION",
-        "the part of the network that stays live; default 2/3")
+        "the part of the network that must stay live; default 2/3")
 IS_WHOLE(CHARTER_RESERVE, "charter", "reserve", "reserve", NULL, 0, 16384,
-         "r, how many sudden failures to allow for; default n/25")
+         "how many validators can fail suddenly without breaking the floor (r); default one "
+         "in 25")
 /* enum draw_order */
 IS_CHOICE(CHARTER_ORDER, "charter", "order", "order", "long-first", orders, "ORDER",
-          "order of the draw")
+          "who comes first in the queue; long-first prefers validators that expect a long "
+          "downtime")
 SETTING(CHARTER_RAMP, "charter", "ramp", "ramp", SETTING_IS_PAIR, NULL, 0, 16384, NULL, "A,B",
-        "start with few: A turns, and B more for each validator that has returned; default off")
+        "start slowly: allow A turns at first, and B more for each validator that has "
+        "returned; default off")
 IS_WHOLE(CHARTER_SETTLE_BLOCKS, "charter", "settle_blocks", "settle-blocks", NULL, 1, 100,
-         "m, how many signed blocks complete a turn; default 3")
+         "how many blocks a validator must sign before its turn is complete (m); default 3")
 IS_DURATION(CHARTER_BLOCK_TIME, "charter", "block_time", "block-time", "6s", 50, 3600000,
-            "usual time between blocks, for the default of M")
+            "the usual time between blocks; the default of charter.reference_blocks depends on "
+            "it")
 
 /* [tx] */
 IS_WHOLE(TX_GAS, "tx", "gas", "gas", "200000", 1, INT64_MAX, "gas limit")
@@ -104,12 +110,12 @@ IS_DURATION(TX_WAIT_MAX, "tx", "wait_max", "wait-max", "10m", 1000, 86400000,
 
 /* [agent] */
 IS_PATH(AGENT_DIR, "agent", "dir", "dir", "./stagger", "DIR",
-        "folder of the agent's files: journal, gossip keys, socket; next to a configuration "
-        "NAME.conf, NAME.agent replaces the default")
+        "folder of the agent's files: journal, gossip keys, socket; with a configuration "
+        "NAME.conf, the folder NAME.agent next to it replaces the default")
 IS_PATH(AGENT_CONTROL, "agent", "control", "control", NULL, "FILE",
         "socket for commands to the agent; default `control` in agent.dir")
 IS_DURATION(AGENT_EXPECTED, "agent", "expected", "expected", "5m", 1000, 14400000,
-            "how long the node is down for the work of a turn")
+            "how long you expect the node to be down in a turn")
 /* enum coord_level */
 IS_CHOICE(AGENT_LOG, "agent", "log", "log", "info", levels, "LEVEL",
           "the least important lines that are still printed")
@@ -117,38 +123,40 @@ IS_CHOICE(AGENT_LOG, "agent", "log", "log", "info", levels, "LEVEL",
 IS_PATH(AGENT_REBOOT_REQUIRED, "agent", "reboot_required", "reboot-required", NULL, "FILE",
         "reboot this host in a turn when this file exists, such as /run/reboot-required")
 IS_COMMAND(AGENT_REBOOT_COMMAND, "agent", "reboot_command", "reboot-command", "systemctl reboot",
-           "the command that reboots it")
+           "the command that reboots this host")
 
 /* [limits]: struct coord_policy */
 IS_WHOLE(LIMITS_FLOOR, "limits", "floor", "floor", "0", 0, 16384,
-         "your own floor: how many validators must stay live, 0: none")
+         "your own floor: how many validators must stay live; 0 sets no floor")
 IS_WHOLE(LIMITS_MAX_OFFLINE, "limits", "max_offline", "max-offline", "0", 0, 16384,
-         "your own cap: how many validators can be out, 0: no cap")
+         "your own limit for how many validators can be out at once; 0 sets no limit")
 SETTING(LIMITS_FREEZE, "limits", "freeze", "freeze", SETTING_IS_WHOLE, NULL, 0, 16384, NULL, "Z",
-        "with so many validators overdue, start no turns, 0: never; default n/20, at least 2")
+        "start no turns while this many validators are overdue; 0 turns this off; default "
+        "one in 20 validators, at least 2")
 IS_DURATION(LIMITS_WINDOW_MARGIN, "limits", "window_margin", "window-margin", "10m", 0, 86400000,
             "be back in the set this long before an upgrade")
 IS_WHOLE(LIMITS_DOMAIN_MAX, "limits", "domain_max", "domain-max", "0", 0, 16384,
-         "how many validators of this failure domain can be out at once, 0: any")
+         "how many validators of this failure domain (gossip.domain) can be out at once; 0 "
+         "sets no limit")
 IS_WHOLE(LIMITS_FAILURES_MAX, "limits", "failures_max", "failures-max", "0", 0, 16384,
-         "with so many failed turns reported by others, start none, 0: any")
+         "start no turns if other agents report this many failed turns; 0 turns this off")
 /* limits_policy() reads them */
 IS_TEXT(LIMITS_HOURS, "limits", "hours", "hours", NULL, 1, 40, "FROM-TO",
         "maintenance hours in UTC, such as 22:00-04:00; default always")
 IS_WHOLE(LIMITS_ATTEMPTS, "limits", "attempts", "attempts", "3", 1, 100,
          "how often to try an installation before the old version is restored")
 IS_DURATION(LIMITS_RETRY, "limits", "retry", "retry", "30s", 100, 3600000,
-            "pause between two attempts")
+            "how long to wait before a failed installation is tried again")
 IS_DURATION(LIMITS_TRIAL, "limits", "trial", "trial", "10m", 1000, 86400000,
             "how long a new version can make no progress before the old one is restored")
 /* node/notify/alerts.h */
 IS_URL(LIMITS_PROMETHEUS, "limits", "prometheus", "prometheus", NULL,
        "a Prometheus such as http://127.0.0.1:9090: no turn starts while an alert is firing there")
 IS_URL(LIMITS_ALERTMANAGER, "limits", "alertmanager", "alertmanager", NULL,
-       "an Alertmanager to ask instead: silenced alerts do not count")
+       "an Alertmanager to ask instead of Prometheus; silenced alerts do not count")
 IS_TEXT(LIMITS_ALERTS, "limits", "alerts", "alerts", NULL, 1, 400, "PATTERN",
-        "which alerts count: a regular expression for their names, such as ^Node|DiskFull; "
-        "!Watchdog: all but that; default all")
+        "which alerts prevent a turn: a regular expression for their names, such as "
+        "^Node|DiskFull; !Watchdog means all except Watchdog; default all")
 IS_CHOICE(LIMITS_PROMETHEUS_AWAY, "limits", "prometheus_away", "prometheus-away", "wait", aways,
           "WHAT", "what to do while Prometheus is unreachable: wait, or start turns")
 
@@ -159,11 +167,13 @@ SETTING(GROUP_MEMBERS, "group", "members", "group-members", SETTING_IS_URLS, NUL
         "of them")
 SETTING(GROUP_VALIDATORS, "group", "validators", "group-validators", SETTING_IS_URLS, NULL, 0,
         SETTINGS_LIST_MAX, NULL, "URLS",
-        "which of these members sign; one that shows voting power counts as listed")
+        "which members of the group are validators; a member that shows voting power counts "
+        "even if it is not listed")
 IS_WHOLE(GROUP_KEEP, "group", "keep", "group-keep", "1", 1, SETTINGS_LIST_MAX,
          "how many other members must be healthy before this node is stopped")
 IS_DURATION(GROUP_SLOT, "group", "slot", "group-slot", "3m", 10000, 86400000,
-            "length of each member's slot; it can begin to stop its node in the first third")
+            "the members get time slots of this length, one after another; a member can begin "
+            "to stop its node in the first third of its slot")
 IS_DURATION(GROUP_TRIAL, "group", "trial", "group-trial", "5m", 1000, 86400000,
             "how long a member that was down has to stay in sync before it counts again")
 
@@ -186,20 +196,20 @@ IS_BOOL(GOSSIP_OFF, "gossip", "off", "no-gossip", "no", "do not use gossip")
 IS_CHOICE(RUNTIME_DRIVER, "runtime", "driver", "runtime", "none", runtimes, "DRIVER",
           "what runs the node")
 IS_BOOL(RUNTIME_SIGNS_ON, "runtime", "signs_on", "signs-on", "no",
-        "others sign while this node is down, as with horcrux: on chains without a pause it "
-        "needs no turn")
+        "other nodes sign for this validator while this node is down, as with horcrux; on a "
+        "chain without a pause, the node then needs no turn")
 
 /* [process] */
 IS_PATH(PROCESS_HOME, "process", "home", "process-home", NULL, "DIR",
-        "home of the node on this host (DAEMON_HOME), with cosmovisor's folders in it; for "
-        "upgrades that halt the chain, with every driver")
+        "home of the node on this host (DAEMON_HOME), with cosmovisor's folders in it; "
+        "every driver needs it for upgrades that halt the chain")
 IS_TEXT(PROCESS_NAME, "process", "name", "process-name", NULL, 1, 64, "NAME",
         "file name of the node's binary (DAEMON_NAME)")
 SETTING(PROCESS_ARGS, "process", "args", "process-args", SETTING_IS_COMMAND, "start", 1, 800, NULL,
-        "WORDS", "its arguments")
+        "WORDS", "the arguments with which the node is started")
 IS_DURATION(PROCESS_GRACE, "process", "grace", "process-grace", "30s", 0, 600000,
-            "how long the node and its children have between SIGTERM and SIGKILL; or "
-            "$DAEMON_SHUTDOWN_GRACE")
+            "how long the node and its children have between SIGTERM and SIGKILL; "
+            "$DAEMON_SHUTDOWN_GRACE also sets it")
 IS_DURATION(PROCESS_RESTART, "process", "restart", "process-restart", "1s", 10, 600000,
             "pause before a node that has exited is started again; doubles up to a minute")
 /* enum on_stop of the driver */
@@ -215,25 +225,27 @@ IS_PATH(PROCESS_BACKUP_DIR, "process", "backup_dir", "process-backup-dir", NULL,
 IS_PATH(PROCESS_LOG, "process", "log", "process-log", NULL, "FILE",
         "the node's log file, if the log is not in the journal, in Docker or with the agent")
 IS_CHOICE(PROCESS_USER, "process", "user", "process-user", "auto", node_users, "WHO",
-          "as whom root works in the node's home and runs the node: as the home's `owner`, or as "
-          "`root`; `auto` is root only if the node's unit or process shows that")
+          "if the agent runs as root, the user that works in the node's home and runs the "
+          "node; `owner` is the home's owner, and `auto` chooses root only if the node's unit "
+          "or process runs as root")
 
 /* [upgrade] */
 IS_CHOICE(UPGRADE_MODE, "upgrade", "mode", "upgrade-mode", "ask", upgrade_modes, "MODE",
-          "take the node through upgrades that halt the chain: after `stagger upgrade go`, by "
-          "itself, or not at all")
+          "whether the agent takes the node through upgrades that halt the chain; ask waits "
+          "for `stagger upgrade go`, auto does not wait, and off leaves them to you")
 IS_BOOL(UPGRADE_AT_HEIGHT, "upgrade", "at_height", "upgrade-at-height", "no",
-        "install the new version at the height of an upgrade; with the driver process yes unless "
-        "it is set")
+        "install the new version at the height of an upgrade; if this is not set, the "
+        "driver `process` does so and the others do not")
 /* node/binary/resource.h */
 IS_TEXT(UPGRADE_RESOURCES, "upgrade", "resources", "upgrade-resources", NULL, 1, 800, "LIST",
-        "what the resources of a plan are, such as sekai-node: program, explorer: ignored")
+        "what to do with each resource of an upgrade plan, such as `sekai-node: program, "
+        "explorer: ignored`")
 IS_TEXT(UPGRADE_CHECKSUM, "upgrade", "checksum", "upgrade-checksum", NULL, 1, 140, "SUM",
         "checksum of the binary if a plan has none: sha256:HEX, or none to accept what comes "
         "over https")
 IS_COMMAND(UPGRADE_BUILD, "upgrade", "build", "upgrade-build", NULL,
-           "builds the binary if a plan names sources, such as make install; docker build: an "
-           "image; default refuse them")
+           "builds the binary if a plan specifies source code, such as `make install`, or "
+           "`docker build` for an image; by default source code is refused")
 IS_BOOL(UPGRADE_QUIET, "upgrade", "quiet", "upgrade-quiet", "yes",
         "let the node accept no transactions while a new chain can still be rolled back")
 
@@ -243,24 +255,24 @@ IS_PATH(DOCKER_SOCKET, "docker", "socket", "docker-socket", "/var/run/docker.soc
 IS_TEXT(DOCKER_CONTAINER, "docker", "container", "docker-container", NULL, 1, 128, "NAME",
         "the node's container")
 IS_DURATION(DOCKER_GRACE, "docker", "grace", "docker-grace", "30s", 0, 600000,
-            "how long to wait between its stop signal and SIGKILL")
+            "how long to wait between the container's stop signal and SIGKILL")
 IS_TEXT(DOCKER_UPGRADES, "docker", "upgrades", "docker-upgrades", "upgrade", 1, 120, "REPOSITORY",
         "name of the images for upgrades; the tag is the name of the plan")
 IS_TEXT(DOCKER_PROGRAM, "docker", "program", "docker-program", NULL, 1, 199, "FILE",
         "the node's binary in its image, if a script starts it")
 IS_COMMAND(DOCKER_START, "docker", "start", "docker-start", NULL,
-           "starts the node in a container that only waits, such as /scaller start; default as "
-           "it was started before")
+           "starts the node if its container does not do that itself, such as `/scaller "
+           "start`; by default the node is started as it was before")
 
 /* [systemd] */
 IS_TEXT(SYSTEMD_UNIT, "systemd", "unit", "systemd-unit", NULL, 1, 255, "UNIT", "the node's unit")
 IS_TEXT(SYSTEMD_BUS, "systemd", "bus", "systemd-bus", NULL, 1, 255, "ADDRESS",
         "D-Bus address of systemd; by default the system bus")
 IS_COMMAND(SYSTEMD_REINIT, "systemd", "reinit", "systemd-reinit", NULL,
-           "command to run while the unit is stopped; default none")
+           "installs the new version while the unit is stopped; default none")
 IS_COMMAND(SYSTEMD_PROGRAM, "systemd", "program", "systemd-program", NULL,
-           "runs the binary that reinit would install, with the arguments that follow; tries it "
-           "before the height of an upgrade")
+           "runs the binary that systemd.reinit would install, with the arguments that the "
+           "agent adds; the agent uses it to try the binary before an upgrade")
 
 /* [command] */
 IS_COMMAND(COMMAND_STOP, "command", "stop", "command-stop", NULL, "stops the node")
@@ -269,25 +281,30 @@ IS_COMMAND(COMMAND_START, "command", "start", "command-start", NULL, "starts the
 IS_COMMAND(COMMAND_RESTORE, "command", "restore", "command-restore", NULL,
            "restores the old version; default none")
 IS_COMMAND(COMMAND_PROGRAM, "command", "program", "command-program", NULL,
-           "runs the node's binary next to the node, with the arguments that follow; for "
-           "upgrades")
+           "runs the node's binary on the node's host, with the arguments that the agent adds; "
+           "upgrades use it")
 IS_COMMAND(COMMAND_HEALTH, "command", "health", "command-health", NULL,
-           "exits with status 0 if the node is running; default the RPC is asked")
+           "exits with status 0 if the node is running; by default the agent asks the node's "
+           "RPC")
 IS_BOOL(COMMAND_REBOOTS_HOST, "command", "reboots_host", "command-reboots-host", "no",
-        "reinit reboots this host itself")
+        "whether command.reinit reboots this host")
 
 /* [hooks] */
-IS_COMMAND(HOOKS_PRE_STOP, "hooks", "pre_stop", "pre-stop", NULL, "before the node is stopped")
-IS_COMMAND(HOOKS_POST_STOP, "hooks", "post_stop", "post-stop", NULL, "after the node is stopped")
+IS_COMMAND(HOOKS_PRE_STOP, "hooks", "pre_stop", "pre-stop", NULL, "runs before the node is stopped")
+IS_COMMAND(HOOKS_POST_STOP, "hooks", "post_stop", "post-stop", NULL,
+           "runs after the node is stopped")
 IS_COMMAND(HOOKS_PRE_EXPORT, "hooks", "pre_export", "pre-export", NULL,
-           "before an upgrade makes data and genesis from those at the halt")
-IS_COMMAND(HOOKS_POST_EXPORT, "hooks", "post_export", "post-export", NULL, "after they are made")
+           "runs before an upgrade creates the new data and genesis from the halted chain")
+IS_COMMAND(HOOKS_POST_EXPORT, "hooks", "post_export", "post-export", NULL,
+           "runs after an upgrade has created the new data and genesis")
 IS_COMMAND(HOOKS_PRE_REINIT, "hooks", "pre_reinit", "pre-reinit", NULL,
-           "before the new version is installed")
+           "runs before the new version is installed")
 IS_COMMAND(HOOKS_POST_REINIT, "hooks", "post_reinit", "post-reinit", NULL,
-           "after the new version is installed")
-IS_COMMAND(HOOKS_PRE_START, "hooks", "pre_start", "pre-start", NULL, "before the node is started")
-IS_COMMAND(HOOKS_POST_START, "hooks", "post_start", "post-start", NULL, "after the node is started")
+           "runs after the new version is installed")
+IS_COMMAND(HOOKS_PRE_START, "hooks", "pre_start", "pre-start", NULL,
+           "runs before the node is started")
+IS_COMMAND(HOOKS_POST_START, "hooks", "post_start", "post-start", NULL,
+           "runs after the node is started")
 IS_DURATION(HOOKS_TIMEOUT, "hooks", "timeout", "hooks-timeout", "10m", 100, 86400000,
             "how long a hook or a command of the driver can take")
 
@@ -295,50 +312,51 @@ IS_DURATION(HOOKS_TIMEOUT, "hooks", "timeout", "hooks-timeout", "10m", 100, 8640
 IS_SECRET(NOTIFY_WEBHOOK, "notify", "webhook", "notify-webhook", SECRET_URL, "URL",
           "receives each message as JSON")
 IS_SECRET(NOTIFY_WEBHOOK_SECRET, "notify", "webhook_secret", "notify-webhook-secret", 0, "FILE",
-          "signs what the webhook receives")
+          "the secret with which messages to the webhook are signed")
 IS_SECRET(NOTIFY_SLACK, "notify", "slack", "notify-slack", SECRET_URL, "URL",
           "an incoming webhook of Slack")
 IS_SECRET(NOTIFY_DISCORD, "notify", "discord", "notify-discord", SECRET_URL, "URL",
           "a webhook of Discord")
 IS_URL(NOTIFY_MATRIX, "notify", "matrix", "notify-matrix", NULL, "a homeserver of Matrix")
 IS_TEXT(NOTIFY_MATRIX_ROOM, "notify", "matrix_room", "notify-matrix-room", NULL, 2, 255, "ID",
-        "the room, such as !abc:example.org")
+        "the Matrix room, such as !abc:example.org")
 IS_SECRET(NOTIFY_MATRIX_TOKEN, "notify", "matrix_token", "notify-matrix-token", 0, "FILE",
-          "the access token of the account that writes there")
+          "the access token of the Matrix account that writes to the room")
 IS_SECRET(NOTIFY_TELEGRAM, "notify", "telegram", "notify-telegram", 0, "FILE",
           "the token of a Telegram bot")
 IS_TEXT(NOTIFY_TELEGRAM_CHAT, "notify", "telegram_chat", "notify-telegram-chat", NULL, 1, 64, "ID",
-        "the chat that it writes to, such as -1001234567890")
+        "the Telegram chat that the bot writes to, such as -1001234567890")
 IS_URL(NOTIFY_TELEGRAM_URL, "notify", "telegram_url", "notify-telegram-url",
        "https://api.telegram.org", "the server of Telegram's API")
 IS_SECRET(NOTIFY_PAGERDUTY, "notify", "pagerduty", "notify-pagerduty", 0, "FILE",
           "the integration key of a PagerDuty service (Events API v2)")
 IS_URL(NOTIFY_PAGERDUTY_URL, "notify", "pagerduty_url", "notify-pagerduty-url",
        "https://events.pagerduty.com/v2/enqueue",
-       "where its events go; in the EU https://events.eu.pagerduty.com/v2/enqueue")
+       "where PagerDuty's events go; in the EU use "
+       "https://events.eu.pagerduty.com/v2/enqueue")
 IS_COMMAND(NOTIFY_COMMAND, "notify", "command", "notify-command", NULL,
-           "runs for each message, which is in its environment")
+           "runs for each message, and gets the message in environment variables")
 IS_TEXT(NOTIFY_RULES, "notify", "rules", "notify-rules", NULL, 1, 800, "LIST",
-        "which alerts go where, such as frozen: slack pagerduty, vote: none; default all go "
-        "everywhere")
+        "which alerts go to which receivers, such as `frozen: slack pagerduty, vote: none`; "
+        "by default every alert goes to every receiver")
 IS_TEXT(NOTIFY_QUIET, "notify", "quiet", "notify-quiet", NULL, 1, 40, "FROM-TO",
         "hours in UTC, such as 22:00-07:00, in which only urgent alerts are sent; the others wait")
 IS_TEXT(NOTIFY_URGENT, "notify", "urgent", "notify-urgent",
         "failed away halted digest node signing network", 1, 200, "KINDS",
         "which alerts are urgent; default all errors, and the ends of these kinds")
 IS_PATH(NOTIFY_CA_FILE, "notify", "ca_file", "notify-ca-file", NULL, "FILE",
-        "certificates to trust for these, instead of the system's")
+        "certificates to trust for the receivers of alerts, instead of the system's")
 
 /* [web] */
 SETTING(WEB_LISTEN, "web", "listen", "web-listen", SETTING_IS_ADDRESS, NULL, 0, 0, NULL, "ADDRESS",
         "where the agent serves its page, metrics and health, such as 127.0.0.1:26680; default "
         "nowhere")
 IS_PATH(WEB_TOKEN_FILE, "web", "token_file", "web-token-file", NULL, "FILE",
-        "its first line is the password for the page; needed unless web.listen is a loopback "
-        "address")
+        "file whose first line is the password for the page; needed unless web.listen is a "
+        "loopback address")
 /* node/agent/host.c */
 IS_TEXT(WEB_FLEET_LOCK, "web", "fleet_lock", "web-fleet-lock", NULL, 1, 99, "WHO",
-        "who can ask there to reboot this host, by FleetLock: local (anyone on this host) or "
-        "the id of a client; default no one")
+        "who can ask at web.listen for a turn to reboot this host, with the FleetLock "
+        "protocol; `local` (anyone on this host) or the id of a client; default no one")
 
 #undef SETTING

@@ -26,9 +26,9 @@
 #include "proto/base/input.h"
 #include "proto/base/utc.h"
 
-#define HEAD                                                                                         \
-    "; The agent of one validator. `stagger run --help` lists every setting; what you change here\n" \
-    "; stays when `stagger setup` runs again.\n"
+#define HEAD                                                                                       \
+    "; The agent of one validator. `stagger run --help --all` lists every setting.\n"              \
+    "; What you change here stays when `stagger setup` runs again.\n"
 
 static bool are_settings_equal(const struct settings *one, const struct settings *other)
 {

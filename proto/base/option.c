@@ -96,6 +96,16 @@ static bool read_option_value(struct option_reader *reader, const struct option_
     return true;
 }
 
+/* Returns whether the current argument is the --all of `--help --all` or `--all --help`. */
+static bool is_all_of_help(const struct option_reader *reader)
+{
+    if (strcmp(reader->argv[reader->at], "--all") != 0)
+        return false;
+    int help = find_option(reader, "--help");
+    return help >= 0 && (reader->given[help] || (reader->at + 1 < reader->argc &&
+                                                 option_is_help(reader->argv[reader->at + 1])));
+}
+
 int option_next(struct option_reader *reader, const char **value, char error[INPUT_ERROR_MAX])
 {
     assert(reader->count <= OPTION_LIST_MAX);
@@ -110,6 +120,8 @@ int option_next(struct option_reader *reader, const char **value, char error[INP
     if (reader->words_only || *word != '-' || !word[1])
         return OPTION_WORD;
     int found = find_option(reader, word);
+    if (found < 0 && is_all_of_help(reader))
+        return option_next(reader, value, error);
     if (found < 0)
         return refuse_unknown_option(reader, word, error);
     const struct option_row *row = &reader->list[found];
@@ -138,4 +150,31 @@ void option_help(FILE *out, const char *name, const char *argument, const char *
         help += length + (help[length] != '\0');
     }
     fputc('\n', out);
+}
+
+bool option_is_help(const char *word)
+{
+    return strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0;
+}
+
+bool option_wants_full_help(int argc, char **argv)
+{
+    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
+        if (strcmp(argv[i], "--all") == 0)
+            return true;
+    return false;
+}
+
+bool option_is_used_in(const char *text, const char *name)
+{
+    size_t length = strlen(name);
+    for (const char *at = strstr(text, "--"); at; at = strstr(at + 2, "--"))
+        if (strcspn(at + 2, " \n") == length && strncmp(at + 2, name, length) == 0)
+            return true;
+    return false;
+}
+
+void option_print_full_help_hint(FILE *out, const char *command)
+{
+    fprintf(out, "\n`stagger %s --help --all` lists the other options too.\n", command);
 }

@@ -10,6 +10,9 @@
  * Names must be given in full, because a prefix could mean something else in a later version.
  * Commands that have always accepted prefixes still do (`shortened`). A value that starts with two
  * dashes must be given as --NAME=VALUE, so that an option is never mistaken for a value.
+ *
+ * A long help leaves out options, and `--help --all` shows them. That --all is in no list, so it
+ * takes no prefix away from another option. The parser skips it after --help or directly before.
  */
 #ifndef STAGGER_PROTO_BASE_OPTION_H
 #define STAGGER_PROTO_BASE_OPTION_H
@@ -52,5 +55,17 @@ int option_next(struct option_reader *reader, const char **value, char error[INP
 
 /* Prints one option's entry of the help text, wrapped at 80 columns. */
 void option_help(FILE *out, const char *name, const char *argument, const char *help);
+
+/* Returns whether the argument is --help or -h. */
+bool option_is_help(const char *word);
+
+/* Returns whether a command line that asks for help also has --all. */
+bool option_wants_full_help(int argc, char **argv);
+
+/* Returns whether a text, such as an example, has this option. The name is without its dashes. */
+bool option_is_used_in(const char *text, const char *name);
+
+/* Prints the end of a help that leaves out options: how to see all of them. */
+void option_print_full_help_hint(FILE *out, const char *command);
 
 #endif

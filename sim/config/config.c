@@ -81,7 +81,7 @@ static const struct entry table[] = {
      .kind = VALUE_CHOICE, FIELD(network),
      .words = WORDS("hub", "osmosis", "celestia", "dydx", "sei", "equal")},
     {.key = {"validators", "N", "100", SECTION_WORLD, PAIR_NETWORK, false,
-             "without those: an invented network with N validators in the set (default 100)"},
+             "if no other network is given: an invented one with N validators in the set (default 100)"},
      .kind = VALUE_WHOLE, FIELD(validators), .low = 1, .high = VIEW_VALIDATORS_MAX},
     {.key = {"chain", CHAIN_CHOICE, "cosmos", SECTION_WORLD, PAIR_NONE, false,
              "whose rules to use (default: those that the genesis or the powers suggest, or "

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/base/option.h"
 #include "sim/devnet/internal.h"
 
 int devnet_fail(const struct fault *fault)
@@ -63,6 +64,6 @@ int devnet_main(int argc, char **argv)
         return devnet_supervise(&options);
     if (options.action != DEVNET_HELP)
         return dir_use(&options);
-    devnet_usage(stdout);
+    devnet_usage(stdout, option_wants_full_help(argc, argv));
     return fflush(stdout) == 0 && !ferror(stdout) ? 0 : 1;
 }

@@ -7,6 +7,7 @@
 #include "proto/chain/chain.h"
 #include "proto/genesis/genesis.h"
 #include "proto/base/input.h"
+#include "proto/base/option.h"
 #include "sim/base/flags.h"
 #include "sim/devnet/dir.h"
 
@@ -16,13 +17,13 @@
 
 static const struct flag_row rows[OPTION_COUNT] = {
     [OPTION_CHAIN] = {"chain", CHAIN_CHOICE, VALUE_CHOICE, 0, 0, "kira",
-                      "which chain it is; default kira"},
+                      "which kind of chain to run; default kira"},
     [OPTION_VALIDATORS] = {"validators", "N", VALUE_WHOLE, 1, DEVNET_NODES_MAX, "7",
-                           "validators, each with a node; default 7"},
+                           "how many validators, each with a node; default 7"},
     [OPTION_SENTRIES] = {"sentries", "N", VALUE_WHOLE, 0, DEVNET_NODES_MAX - 1, "0",
                          "further nodes that are not validators, numbered after those; default 0"},
     [OPTION_CHAIN_ID] = {"chain-id", "ID", VALUE_NAME, 1, 50, NULL,
-                         "default CHAIN-devnet-1, such as kira-devnet-1"},
+                         "the chain id; default CHAIN-devnet-1, such as kira-devnet-1"},
     [OPTION_MIN_VALIDATORS] =
         {"min-validators", "M", VALUE_WHOLE, 1, 16384, "1",
          "KIRA: the chain's min_validators; on DCL, which has none, the agents'\n"
@@ -55,15 +56,16 @@ static const struct flag_row rows[OPTION_COUNT] = {
     [OPTION_SEED] = {"seed", "S", VALUE_WHOLE, 0, UINT64_MAX, NULL,
                      "the same number gives the same keys; default random keys"},
     [OPTION_BASE_PORT] = {"base-port", "P", VALUE_WHOLE, 1024, 65535, NULL,
-                          "node N listens on 127.0.0.1:P+N; default the first hundred from 26600\n"
-                          "that is free, and later the same"},
+                          "node N listens on 127.0.0.1:P+N; by default P begins the first free\n"
+                          "hundred ports from 26600, and later starts keep it"},
     [OPTION_BLOCK_TIME] = {"block-time", "TIME", VALUE_DURATION, 100, 3600000, "1s",
                            "time between blocks; default 1s, on cosmos 250ms"},
     [OPTION_EMPTY_BLOCKS] = {"empty-blocks", "TIME", VALUE_DURATION, 100, DAY_MS, NULL,
                              "time between empty blocks; default the block time, on DCL 10m"},
     [OPTION_TIMEOUT_PROPOSE] = {"timeout-propose", "TIME", VALUE_DURATION, 50, 3600000, "3s",
                                 "how long a block waits for a proposer that is down; default 3s"},
-    [OPTION_DIR] = {"dir", "DIR", VALUE_PLAIN_PATH, 0, 0, "devnet", "its folder; default ./devnet"},
+    [OPTION_DIR] = {"dir", "DIR", VALUE_PLAIN_PATH, 0, 0, "devnet",
+                    "the devnet's folder; default ./devnet"},
     [OPTION_EXTERNAL_NODES] = {"external-nodes", NULL, VALUE_BOOL, 0, 0, NULL,
                                "run only the chain process; you start the nodes, with\n"
                                "`stagger devnet node run N`"},
@@ -75,8 +77,8 @@ static const struct flag_row rows[OPTION_COUNT] = {
                      "for `node run`: the home where data/upgrade-info.json is written at the\n"
                      "height of a plan; default the node's folder in the devnet"},
     [OPTION_DETACH] = {"detach", NULL, VALUE_BOOL, 0, 0, NULL,
-                       "return when it is running, and leave it running"},
-    [OPTION_HELP] = {"help", NULL, VALUE_BOOL, 0, 0, NULL, "this text"},
+                       "start the devnet in the background, and exit when it runs"},
+    [OPTION_HELP] = {"help", NULL, VALUE_BOOL, 0, 0, NULL, "show this text"},
 };
 
 const char *devnet_option_name(enum devnet_option option)
@@ -230,27 +232,34 @@ bool devnet_options_read(int argc, char **argv, struct devnet_options *options, 
            sums_check(options, fault);
 }
 
-void devnet_usage(FILE *out)
+void devnet_usage(FILE *out, bool is_full)
 {
-    struct devnet_options none;
-    const struct flags flags = flags_of(&none);
-    fputs(
-        "usage: stagger devnet [OPTIONS]                      start a devnet, or continue one\n"
-        "       stagger devnet stop|status [--dir DIR]\n"
-        "       stagger devnet node start|stop|kill N [--dir DIR]\n"
-        "       stagger devnet node claim N [--dir DIR]\n"
-        "       stagger devnet node jail|unjail N [--dir DIR]\n"
-        "       stagger devnet chain start|stop|kill [--dir DIR]\n"
-        "       stagger devnet node run N [--dir DIR] [--software VERSION] [--home DIR]\n"
-        "       stagger devnet program FILE [--dir DIR] [--software VERSION]\n\n"
-        "Examples:\n    stagger devnet --validators 7 --dir mynet --detach\n    stagger devnet stop --dir mynet\n\n"
+    static const char examples[] = "    stagger devnet --validators 7 --dir mynet --detach\n"
+                                   "    stagger devnet stop --dir mynet\n"
+                                   "    stagger devnet --chain cosmos --block-time 500ms\n";
+    fputs("usage: stagger devnet [OPTIONS]                      start a devnet, or continue one\n"
+          "       stagger devnet stop|status [--dir DIR]\n"
+          "       stagger devnet node start|stop|kill N [--dir DIR]\n"
+          "       stagger devnet node claim N [--dir DIR]\n"
+          "       stagger devnet node jail|unjail N [--dir DIR]\n"
+          "       stagger devnet chain start|stop|kill [--dir DIR]\n"
+          "       stagger devnet node run N [--dir DIR] [--software VERSION] [--home DIR]\n"
+          "       stagger devnet program FILE [--dir DIR] [--software VERSION]\n\n",
+          out);
+    fprintf(
+        out,
+        "Examples:\n%s\n"
         "Runs a KIRA, DCL or Cosmos network on this machine, with an RPC for every validator.\n\n",
-        out);
-    flags_usage(&flags, out);
+        examples);
+    for (uint32_t i = 0; i < OPTION_COUNT; i++)
+        if (is_full || i == OPTION_HELP || option_is_used_in(examples, rows[i].name))
+            option_help(out, rows[i].name, rows[i].argument, rows[i].about);
     fputs(
         "\n`stop` sends SIGTERM, `kill` SIGKILL. `node run` runs one node in the foreground. `node claim` claims\n"
         "a seat for its validator (--seats). `program` writes a script that does what sekaid or dcld does with a\n"
         "node's home. Ctrl-C stops the whole devnet; the next start continues it. Times are such as 500ms, 2s or\n"
         "10m.\n",
         out);
+    if (!is_full)
+        option_print_full_help_hint(out, "devnet");
 }

@@ -68,6 +68,7 @@ MUST_CHECK bool devnet_options_read(int argc, char **argv, struct devnet_options
 
 const char *devnet_option_name(enum devnet_option option); /* without its dashes */
 
-void devnet_usage(FILE *out);
+/* Prints the help: with every option, or with those that its examples use. */
+void devnet_usage(FILE *out, bool is_full);
 
 #endif

@@ -246,7 +246,7 @@ bool options_read(struct sim_config *config, int argc, char **argv, enum options
     return whole_check(config, error);
 }
 
-void options_usage(FILE *out)
+static void print_keys_by_section(FILE *out)
 {
     static const char *const headings[] = {
         [SECTION_WORLD] = "The network and its charter",
@@ -259,18 +259,31 @@ void options_usage(FILE *out)
         [SECTION_OUTPUT] = "Output"};
     _Static_assert(sizeof headings / sizeof *headings == SECTION_COUNT, "a section has no heading");
     const struct config_key *key;
-    fputs("Usage: stagger sim [OPTION]...\n"
-          "Simulates how a whole network restarts or upgrades, validator by validator.\n"
-          "\nExamples:\n"
-          "    stagger sim --validators 100 --html page.html\n"
-          "    stagger sim --genesis set.csv --upgrade switch --no-agent 30% --runs 400\n",
-          out);
     for (int section = 0; section < SECTION_COUNT; section++) {
         fprintf(out, "\n%s:\n", headings[section]);
         for (uint32_t i = 0; (key = config_key(i)) != NULL; i++)
             if ((int)key->section == section)
                 option_help(out, key->name, key->argument, key->about);
     }
+}
+
+void options_usage(FILE *out, bool is_full)
+{
+    static const char examples[] =
+        "    stagger sim --validators 100 --html page.html\n"
+        "    stagger sim --network osmosis --reboot 2m\n"
+        "    stagger sim --genesis set.csv --upgrade switch --no-agent 30% --runs 400\n";
+    const struct config_key *key;
+    fprintf(out,
+            "Usage: stagger sim [OPTION]...\n"
+            "Simulates how a whole network restarts or upgrades, validator by validator.\n"
+            "\nExamples:\n%s%s",
+            examples, is_full ? "" : "\n");
+    if (is_full)
+        print_keys_by_section(out);
+    for (uint32_t i = 0; !is_full && (key = config_key(i)) != NULL; i++)
+        if (option_is_used_in(examples, key->name))
+            option_help(out, key->name, key->argument, key->about);
     fputs("\nInstead of a run:\n", out);
     for (size_t i = 0; i < ACTION_COUNT; i++)
         option_help(out, actions[i].row.name, NULL, actions[i].row.help);
@@ -281,6 +294,8 @@ void options_usage(FILE *out)
           "4 some agents did not finish, although they could have; 5 the simulated chain\n"
           "stopped for good.\n",
           out);
+    if (!is_full)
+        option_print_full_help_hint(out, "sim");
 }
 
 void options_list_faults(FILE *out)

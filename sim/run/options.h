@@ -21,7 +21,8 @@ enum options_action {
 bool options_read(struct sim_config *config, int argc, char **argv, enum options_action *action,
                   char error[CONFIG_ERROR_MAX]);
 
-void options_usage(FILE *out);
+/* Prints the help: with every option, or with those that its examples use. */
+void options_usage(FILE *out, bool is_full);
 void options_list_faults(FILE *out);
 void options_list_scenarios(FILE *out);
 

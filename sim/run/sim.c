@@ -13,6 +13,7 @@
 #include "sim/run/describe.h"
 #include "sim/run/job.h"
 #include "sim/run/merge.h"
+#include "proto/base/option.h"
 #include "sim/run/options.h"
 #include "sim/run/shrink.h"
 #include "sim/run/vary.h"
@@ -297,7 +298,7 @@ static int sim_act(struct job *job, int argc, char **argv)
     if (job->group.rank > 0)
         return RUN_WELL;
     if (action == OPTIONS_HELP)
-        options_usage(stdout);
+        options_usage(stdout, option_wants_full_help(argc, argv));
     else if (action == OPTIONS_LIST_FAULTS)
         options_list_faults(stdout);
     else

@@ -58,6 +58,7 @@ endif()
 # --- what the pages tell people to copy ---
 
 stagger_pytest(test_docs command 600 test_docs.py)
+stagger_pytest(test_help command 600 test_help.py)
 
 # --- what was released, where $STAGGER_SHARED has it ---
 

@@ -40,7 +40,7 @@ def test_nothing_runs(tmp_path):
 
 @pytest.mark.parametrize("value", PLANTED)
 def test_no_setting_is_in_the_report(tmp_path, value):
-    names = re.findall(r"\[(\w+)\.(\w+)\]\n", subprocess.run([STAGGER, "run", "--help"], capture_output=True, text=True, check=True).stdout)
+    names = re.findall(r"\[(\w+)\.(\w+)\]\n", subprocess.run([STAGGER, "run", "--help", "--all"], capture_output=True, text=True, check=True).stdout)
     assert len(names) > 100
     for section, key in names:
         node = "" if (section, key) == ("chain", "node") else "[chain]\nnode = http://127.0.0.1:9\n"

@@ -66,8 +66,8 @@ def find_stagger_calls(line):
 
 @functools.cache
 def read_help(*words):
-    """Returns the --help text of a command, or "" if the command does not exist."""
-    done = subprocess.run([STAGGER, *words, "--help"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    """Returns the full help of a command, or "" if the command does not exist. Without a command it returns the overview."""
+    done = subprocess.run([STAGGER, *words, "--help", *(["--all"] if words else [])], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     return done.stdout if done.returncode == 0 else ""
 
 
@@ -85,6 +85,8 @@ def find_unknown_argument(words):
         return " ".join(command)
     if rest[:2] == ["--chain", "cosmos"]:  # a simulator of its own, with other options
         said += read_help(*command, *rest[:2])
+    if "--help" in rest:  # every help accepts --all, and does not list it
+        rest = [word for word in rest if word != "--all"]
     flags = [word.split("=")[0] for word in rest if re.match(r"--\w", word)]
     return next((flag for flag in flags if not re.search(rf"{re.escape(flag)}(?![\w-])", said)), None)
 

@@ -143,7 +143,7 @@ class Notify(Case):
     def test_a_flag_says_why_it_takes_no_url(self) -> None:
         done = self.fails(WRONG, f"setup --dry-run --notify-webhook {self.services.url}{SLACK_PATH}", "other users can see a command line")
         self.assertNotIn(SLACK_PATH, done.err)
-        self.assertIn("--notify-webhook FILE", self.run_command("setup --help").out)
+        self.assertIn("--notify-webhook FILE", self.run_command("setup --help --all").out)
 
     def test_rules(self) -> None:
         slack = self.services.url + SLACK_PATH

@@ -62,10 +62,10 @@ class Offers(Case):
                     command = tuple(word for word in words if not word.startswith("--"))
                     options[command] |= set(words) - set(command)
             for command, wanted in options.items():
-                said = run_command(STAGGER, *command, "--help")
+                said = run_command(STAGGER, *command, "--help", "--all")
                 self.assertEqual(said.returncode, 0, f"{command}: {said.stdout}")
                 self.assertEqual(wanted - set(re.findall(r"--[a-z][a-z-]*", said.stdout)), set(), command)
-            known = re.findall(r"\[([a-z_.]+)\]", run_command(STAGGER, "run", "--help").stdout)
+            known = re.findall(r"\[([a-z_.]+)\]", run_command(STAGGER, "run", "--help", "--all").stdout)
             self.assertEqual(settings - set(known), set())
 
 

@@ -574,7 +574,7 @@ class Usage(unittest.TestCase):
         self.assertIn("standard output", done.stderr)
 
     def test_help(self):
-        done = subprocess.run([STAGGER, "turns", "--help"], capture_output=True, text=True, check=True)
+        done = subprocess.run([STAGGER, "turns", "--help", "--all"], capture_output=True, text=True, check=True)
         for word in ("--epoch", "--all", "--json", "--charter", "--verify", "--quick", "--node", "--min-validators"):
             self.assertIn(word, done.stdout)
 

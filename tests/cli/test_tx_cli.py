@@ -322,7 +322,7 @@ class Offline(Case):
         self.fails(WRONG, "tx puase", "did you mean 'pause'?")
         self.assertIn("submit-upgrade", self.succeeds("tx --help").out)
         for verb in ("join", "pause", "vote", "submit-upgrade", "approve-upgrade"):
-            self.assertIn("--timeout-height", self.succeeds(f"tx {verb} --help").out)
+            self.assertIn("--timeout-height", self.succeeds(f"tx {verb} --help --all").out)
         self.assertIn("1 to 240", self.succeeds("tx join --help").out)
 
     def test_key_files(self):

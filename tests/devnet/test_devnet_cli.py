@@ -673,7 +673,7 @@ class Options(Case):
                 self.assertEqual([name for name in os.listdir(self.folder) if name != "devnet"], [])
 
     def test_help(self):
-        done = self.well("devnet", "--help")
+        done = self.well("devnet", "--help", "--all")
         for word in ("--empty-blocks", "node start|stop|kill N", "node run N", "--external-nodes", "--detach"):
             self.assertIn(word, done.out)
 

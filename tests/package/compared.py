@@ -92,9 +92,9 @@ def find_faults(comparison: Comparison, said: str) -> list[str]:
 
 
 def write_full_help(folder: Path) -> Path:
-    """Returns a wrapper whose `--help` lists every command, as that of the releases does."""
+    """Returns a wrapper whose `--help` lists every command and option, as that of the releases does."""
     wrapper = folder / "full-help"
-    wrapper.write_text(f'#!/bin/sh\n[ "$*" != --help ] || set -- --help --all\nexec {shlex.quote(STAGGER)} "$@"\n')
+    wrapper.write_text(f'#!/bin/sh\ncase "$*" in *--help) set -- "$@" --all ;; esac\nexec {shlex.quote(STAGGER)} "$@"\n')
     wrapper.chmod(0o700)
     return wrapper
 

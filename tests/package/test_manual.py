@@ -27,9 +27,9 @@ def collect_help_texts():
     """Returns the --help text of every command and subcommand, keyed by the tuple of its words."""
     with ThreadPoolExecutor() as pool:
         first = list_subcommands(run_stagger("--help", "--all"))
-        found = {(name,): text for name, text in zip(first, pool.map(lambda name: run_stagger(name, "--help"), first))}
+        found = {(name,): text for name, text in zip(first, pool.map(lambda name: run_stagger(name, "--help", "--all"), first))}
         second = [(*words, name) for words, text in found.items() for name in list_subcommands(text)]
-        return {(): run_stagger("--help", "--all"), **found, **dict(zip(second, pool.map(lambda words: run_stagger(*words, "--help"), second)))}
+        return {(): run_stagger("--help", "--all"), **found, **dict(zip(second, pool.map(lambda words: run_stagger(*words, "--help", "--all"), second)))}
 
 
 def list_options(text):

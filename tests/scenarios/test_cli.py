@@ -204,7 +204,7 @@ OPTIONS = [
 
 class Options(Case):
     def names(self):
-        text = self.accepted("--help").out.decode()
+        text = self.accepted("--help --all").out.decode()
         return re.findall(r"^  --([a-z-]+) [A-Za-z0-9]", text, re.M)
 
     def test_beginnings_of_names(self):
@@ -236,7 +236,7 @@ class Options(Case):
         self.assertEqual(row["validators"], 5)
 
     def test_texts_fit_a_terminal(self):
-        text = self.accepted("--help").out.decode()
+        text = self.accepted("--help --all").out.decode()
         self.assertLessEqual(max(map(len, text.splitlines())), 80)
         text = self.accepted("--list-faults").out.decode()
         self.assertLessEqual(max(map(len, text.splitlines())), 100)

@@ -78,7 +78,7 @@ def setUpModule() -> None:
 
 class Options(unittest.TestCase):
     def test_every_option_is_tried(self) -> None:
-        listed = re.findall(r"^  --([a-z-]+)", run_simulator("--help").stdout, re.MULTILINE)
+        listed = re.findall(r"^  --([a-z-]+)", run_simulator("--help --all").stdout, re.MULTILINE)
         self.assertEqual(set(listed), set(VALUES) | NOT_OF_THE_RESULT)
 
     def list_faults(self, kind: str) -> list[str]:

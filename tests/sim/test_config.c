@@ -482,9 +482,14 @@ static char *printed(void (*print)(FILE *out))
     return text;
 }
 
+static void print_full_usage(FILE *out)
+{
+    options_usage(out, true);
+}
+
 static void help_names_every_option(void **state)
 {
-    char *text = printed(options_usage), option[64];
+    char *text = printed(print_full_usage), option[64];
     const struct config_key *key;
     (void)state;
     for (uint32_t i = 0; (key = config_key(i)) != NULL; i++) {

@@ -1,4 +1,4 @@
-"""What `stagger COMMAND --help` says, taken apart: usage, paragraphs, and rows such as
+"""What `stagger COMMAND --help --all` says, taken apart: usage, paragraphs, and rows such as
 
       --timeout TIME              how long one answer of a node may take: a duration from 100ms to 5m,
                                   default 10s [chain.timeout]
@@ -106,7 +106,7 @@ class Command:
 
 def read_command(stagger: list[str], words: list[str], about: str) -> Command:
     """The command, and every one that its help lists."""
-    command = Command(words, about, parse(ask(stagger, *words, "--help", *([] if words else ["--all"]))))
+    command = Command(words, about, parse(ask(stagger, *words, "--help", "--all")))
     rows = [row for row in command.help.rows() if not row.name.startswith("-")]
     with ThreadPoolExecutor() as pool:
         command.below = list(pool.map(lambda row: read_command(stagger, [*words, row.name], row.text), rows))

@@ -69,7 +69,7 @@ def listed(text: str) -> list[Row]:
 
 
 def scenarios_page(sim: Command, rules: str, faults: str, scenarios: str, version: str) -> str:
-    """scenarios(5): the language, with keys as `stagger sim --help` explains them, faults, and the scenarios that come along."""
+    """scenarios(5): the language, with keys as `stagger sim --help --all` explains them, faults, and the scenarios that come along."""
     about = {row.name.lstrip("-"): row for row in sim.help.rows()}
     out = roff.begin("scenarios", 5, version, "stories that the simulator of stagger plays and judges")
     intro = rules[rules.index("\nA scenario is "):rules.index("\n## Lines")]

@@ -23,7 +23,7 @@ Each setting is also an option of `stagger setup` and `stagger run`. The text af
 """
 OPTIONS_HEAD = """# All commands and options
 
-This page has what `stagger COMMAND --help` prints, without the [settings](SETTINGS.md). [COMMANDS.md](COMMANDS.md) has the exit statuses. Commands that read
+This page has what `stagger COMMAND --help --all` prints, without the [settings](SETTINGS.md). [COMMANDS.md](COMMANDS.md) has the exit statuses. Commands that read
 settings also take `--config FILE`.
 """
 
