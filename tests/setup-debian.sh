@@ -7,7 +7,7 @@
 #     sh tests/setup-debian.sh --apart    only what makes a Debian 12 of its own for that
 #     sh tests/setup-debian.sh --lints    also what the lints run, and what this machine's packages are made with
 #     sh tests/setup-debian.sh --all      also what the lints, every preset and sweeps over MPI use
-#     sh tests/setup-debian.sh --real     also what every preset uses, and what the tests with real programs run in: containers, networks
+#     sh tests/setup-debian.sh --real     also what every preset uses, and what the tests with real programs run in: containers, networks, a browser
 #
 # As root, or through sudo. Elsewhere than on Debian it only says what is needed.
 set -eu
@@ -21,7 +21,7 @@ foreign="g++-aarch64-linux-gnu qemu-user-static"
 lints="$making ccache clang-format clang-tidy python3-venv lintian"
 presets="$making $foreign clang libclang-rt-dev gcovr"
 extras="$lints $presets libopenmpi-dev openmpi-bin"
-real="$presets ansible-core arch-test docker.io docker-compose faketime gpg gpg-agent iproute2 iptables libinih-dev mmdebstrap"
+real="$presets ansible-core arch-test chromium docker.io docker-compose faketime gpg gpg-agent iproute2 iptables libinih-dev mmdebstrap"
 
 case "${1-}" in
 "") ;;

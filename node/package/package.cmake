@@ -106,6 +106,8 @@ set(pages
     node/guide/STORAGE.md
     node/guide/UPGRADE.md
     node/guide/WEB.md
+    node/guide/fleet.png
+    node/guide/patch.png
     node/journal/code.h
     node/keys/keys.h
     node/monitoring/alerts.yml

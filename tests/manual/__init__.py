@@ -1,1 +1,1 @@
-"""Keeps the manual true: its transcripts, its generated pages and its list of problems."""
+"""Keeps the manual true: its transcripts and screenshots, its generated pages and its list of problems."""

@@ -4,6 +4,7 @@ import pytest
 from tests.support.scripts import run_script
 
 SCRIPTS = {
+    "manual_pictures": "tests.manual --pictures --build {build}",
     "manual_transcripts": "tests.manual.transcripts --build {build}",
 }
 

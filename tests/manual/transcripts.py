@@ -32,6 +32,7 @@ from tests.chaos.steps import STEPS, StepKind
 from tests.chaos.story import Story
 
 GUIDE = SOURCE / "node/guide"
+PAGES = [SOURCE / "README.md", *sorted(GUIDE.glob("*.md")), SOURCE / "tests/manual/without_output.md"]
 PART = re.compile(r"^<!-- (host|given): ([^\n]*) -->$|^```console\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 VARIES = re.compile(r"\b[0-9A-Fa-f]{8,}\b|(?:\d[\d.,:]*(?:ms|[smhdTZ]| ?[kKMGT]i?B)?)+")
 SHOWN = "manual"  # who says a command's output in the story's log
@@ -130,29 +131,33 @@ def play_pages(runner: Runner, pages: list[Path]) -> dict[Path, str]:
     return {page: fill_in(page.read_text(), outputs[page]) for page in pages}
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("pages", nargs="*", type=Path, default=[SOURCE / "README.md", *sorted(GUIDE.glob("*.md"))])
-    parser.add_argument("--update", action="store_true", help="rewrite the pages whose outputs differ")
-    parser.add_argument("--build", type=Path, default=SOURCE / "build/dev")
-    options = parser.parse_args()
+def check_pages(build: Path, pages: list[Path], *, update: bool) -> int:
+    """Returns the exit status."""
     if sys.flags.hash_randomization:  # as in the chaos test
         os.execve(sys.executable, sys.orig_argv, os.environ | {"PYTHONHASHSEED": "0"})
-    build = options.build.resolve()
     try:
         with tempfile.TemporaryDirectory(prefix="stagger-manual-") as scratch:
-            played = play_pages(Runner(build, build / "stagger", build / "stagger", len(os.sched_getaffinity(0)), Path(scratch)), options.pages)
+            played = play_pages(Runner(build, build / "stagger", build / "stagger", len(os.sched_getaffinity(0)), Path(scratch)), pages)
     except Unavailable as error:
         print(f"skipped: this machine allows no namespaces: {error}")
         return SKIP
     outdated = {page: text for page, text in played.items() if mask_page(text) != mask_page(page.read_text())}
     for page, text in outdated.items():
-        if options.update:
+        if update:
             page.write_text(text)
         else:
             print(*difflib.unified_diff(mask_page(page.read_text()), mask_page(text), str(page), "the program", lineterm="", n=1), sep="\n")
-    print(f"{len(outdated)} pages " + ("rewritten" if options.update else "differ; `python3 -m tests.manual.transcripts --update` rewrites them"))
-    return int(bool(outdated) and not options.update)
+    print(f"{len(outdated)} pages " + ("rewritten" if update else "differ; `python3 -m tests.manual.transcripts --update` rewrites them"))
+    return int(bool(outdated) and not update)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("pages", nargs="*", type=Path, default=PAGES)
+    parser.add_argument("--update", action="store_true", help="rewrite the pages whose outputs differ")
+    parser.add_argument("--build", type=Path, default=SOURCE / "build/dev")
+    options = parser.parse_args()
+    return check_pages(options.build.resolve(), options.pages, update=options.update)
 
 
 if __name__ == "__main__":
