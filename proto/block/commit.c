@@ -240,6 +240,8 @@ bool commit_verify(const struct commit *commit, bool all, const char *chain_id,
     for (uint32_t i = 0; i < c->count; i++) {
         if (!check_entry(c, i))
             return false;
+        if (!all && have * 3 > total * 2) /* no further signature can change the result */
+            continue;
         bool good = is_signed(c, i);
         if (!good && !wrong) /* the first is named, whatever follows */
             wrong = !refuse_member(c, &c->members[i], "has a wrong signature");
