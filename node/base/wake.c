@@ -3,40 +3,118 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <sys/timerfd.h>
+#include <time.h>
 #include <unistd.h>
 
-#define MS_PER_S 1000
-#define NS_PER_MS 1000000
+#define NS_PER_S INT64_C(1000000000)
+#define NS_PER_MS INT64_C(1000000)
+#define NEVER INT64_MAX
 
-struct wake {
+/* All wakes of a loop share one descriptor, because the loop polls each of its descriptors twice in every round. */
+struct timer {
     zloop_t *loop;
     int fd;
+    int64_t armed_ns;     /* when the descriptor becomes readable, or NEVER */
+    uint32_t wake_count;  /* whether they are set or not */
+    struct wake *waiting; /* those that are set, the earliest first */
+    struct timer *next;   /* of a different loop of this thread */
+};
+
+struct wake {
+    struct timer *timer;
+    int64_t due_ns;
+    struct wake *next;
     void (*due)(void *owner);
     void *owner;
 };
 
+static _Thread_local struct timer *timers;
+
+/* --- the timer of a loop --- */
+
+static int64_t read_clock_ns(void)
+{
+    struct timespec now;
+    (void)clock_gettime(CLOCK_MONOTONIC, &now);
+    return now.tv_sec * NS_PER_S + now.tv_nsec;
+}
+
+/* Makes the descriptor readable when the earliest wake is due. */
+static void arm_timer(struct timer *timer)
+{
+    int64_t due_ns = timer->waiting ? timer->waiting->due_ns : NEVER;
+    struct itimerspec when = {0};
+    if (due_ns == timer->armed_ns)
+        return;
+    timer->armed_ns = due_ns;
+    if (timer->waiting) {
+        int64_t after_ns = due_ns - read_clock_ns();
+        if (after_ns < 1) /* 0 would stop it */
+            after_ns = 1;
+        when.it_value = (struct timespec){after_ns / NS_PER_S, after_ns % NS_PER_S};
+    }
+    int failed = timerfd_settime(timer->fd, 0, &when, NULL);
+    assert(failed == 0);
+}
+
+/* Calls only the earliest wake, since that can destroy any other, and the timer too. */
 static int on_time(zloop_t *loop, zmq_pollitem_t *item, void *argument)
 {
-    struct wake *wake = argument;
+    struct timer *timer = argument;
     uint64_t times;
     (void)loop;
-    if (read(item->fd, &times, sizeof times) == (ssize_t)sizeof times)
-        wake->due(wake->owner);
-    return 0; /* else it was set anew in this very round of the loop */
+    if (read(item->fd, &times, sizeof times) != (ssize_t)sizeof times)
+        return 0; /* it was set anew in this very round of the loop */
+    struct wake *wake = timer->waiting;
+    timer->waiting = wake->next;
+    timer->armed_ns = NEVER;
+    arm_timer(timer);
+    wake->due(wake->owner);
+    return 0;
 }
+
+/* Returns the loop's timer, which is made for its first wake, or NULL if that fails. */
+static struct timer *open_timer(zloop_t *loop)
+{
+    for (struct timer *known = timers; known; known = known->next)
+        if (known->loop == loop)
+            return known;
+    struct timer *timer = calloc(1, sizeof *timer);
+    int fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
+    zmq_pollitem_t item = {.fd = fd, .events = ZMQ_POLLIN};
+    if (!timer || fd < 0 || zloop_poller(loop, &item, on_time, timer) != 0) {
+        if (fd >= 0)
+            (void)close(fd);
+        free(timer);
+        return NULL;
+    }
+    *timer = (struct timer){.loop = loop, .fd = fd, .armed_ns = NEVER, .next = timers};
+    timers = timer;
+    return timer;
+}
+
+static void close_timer(struct timer *timer)
+{
+    struct timer **place = &timers;
+    while (*place != timer)
+        place = &(*place)->next;
+    *place = timer->next;
+    loop_close(timer->loop, &timer->fd);
+    free(timer);
+}
+
+/* --- wakes --- */
 
 struct wake *wake_create(zloop_t *loop, void (*due)(void *owner), void *owner)
 {
     struct wake *wake = calloc(1, sizeof *wake);
-    int fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
-    zmq_pollitem_t item = {.fd = fd, .events = ZMQ_POLLIN};
-    if (!wake || fd < 0 || zloop_poller(loop, &item, on_time, wake) != 0) {
-        if (fd >= 0)
-            (void)close(fd);
+    struct timer *timer = wake ? open_timer(loop) : NULL;
+    if (!timer) {
         free(wake);
         return NULL;
     }
-    *wake = (struct wake){loop, fd, due, owner};
+    timer->wake_count++;
+    *wake = (struct wake){.timer = timer, .due = due, .owner = owner};
     return wake;
 }
 
@@ -46,6 +124,50 @@ bool wake_open(struct wake **wake, zloop_t *loop, void (*due)(void *owner), void
     *wake = wake_create(loop, due, owner);
     return *wake || fault_set(fault, "no timer: the process has too many files open");
 }
+
+void wake_destroy(struct wake **wake)
+{
+    if (!*wake)
+        return;
+    struct timer *timer = (*wake)->timer;
+    wake_stop(*wake);
+    if (--timer->wake_count == 0)
+        close_timer(timer);
+    free(*wake);
+    *wake = NULL;
+}
+
+static void unlist_wake(struct wake *wake)
+{
+    struct wake **place = &wake->timer->waiting;
+    while (*place && *place != wake)
+        place = &(*place)->next;
+    if (*place)
+        *place = wake->next;
+}
+
+void wake_set(struct wake *wake, int64_t after_ms)
+{
+    assert(after_ms >= 0);
+    int64_t now_ns = read_clock_ns();
+    bool is_in_range = after_ms < (NEVER - now_ns) / NS_PER_MS;
+    unlist_wake(wake);
+    wake->due_ns = is_in_range ? now_ns + after_ms * NS_PER_MS : NEVER;
+    struct wake **place = &wake->timer->waiting;
+    while (*place && (*place)->due_ns <= wake->due_ns)
+        place = &(*place)->next;
+    wake->next = *place;
+    *place = wake;
+    arm_timer(wake->timer);
+}
+
+void wake_stop(struct wake *wake)
+{
+    unlist_wake(wake);
+    arm_timer(wake->timer);
+}
+
+/* --- the loop --- */
 
 int loop_end(zloop_t *loop, int timer, void *owner)
 {
@@ -61,33 +183,4 @@ void loop_close(zloop_t *loop, int *fd)
     zloop_poller_end(loop, &item);
     (void)close(*fd);
     *fd = -1;
-}
-
-void wake_destroy(struct wake **wake)
-{
-    if (!*wake)
-        return;
-    loop_close((*wake)->loop, &(*wake)->fd);
-    free(*wake);
-    *wake = NULL;
-}
-
-static void set(struct wake *wake, const struct itimerspec *when)
-{
-    int failed = timerfd_settime(wake->fd, 0, when, NULL);
-    assert(failed == 0);
-}
-
-void wake_set(struct wake *wake, int64_t after_ms)
-{
-    struct itimerspec when = {0};
-    assert(after_ms >= 0);
-    when.it_value.tv_sec = after_ms / MS_PER_S;
-    when.it_value.tv_nsec = after_ms == 0 ? 1 : after_ms % MS_PER_S * NS_PER_MS;
-    set(wake, &when);
-}
-
-void wake_stop(struct wake *wake)
-{
-    set(wake, &(struct itimerspec){0});
 }

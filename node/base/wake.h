@@ -1,7 +1,8 @@
 /* A timer in a zloop that can be set and stopped at any moment, its own callback included.
  *
  * zloop's own timers cannot serve for that: one that is ended is still called when it is due in the same round, and all
- * of them start anew with each zloop_start(). A timerfd does neither.
+ * of them start anew with each zloop_start(). A timerfd does neither. Wakes are called in the order in which they are due. Only
+ * the thread that has created a wake can use it.
  */
 #ifndef STAGGER_NODE_WAKE_H
 #define STAGGER_NODE_WAKE_H

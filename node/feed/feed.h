@@ -43,7 +43,8 @@
  * block are not read. Where nobody has the commit of the top block, that is noted: then it stands on the word of one's
  * own node, and what is below on the signatures of its last commit.
  *
- * Following. The head of one's own node is looked at every poll_ms (feed_pace(), feed_look()); all blocks that it has
+ * Following. The head of one's own node is looked at every poll_ms (feed_pace(), feed_look()). At the usual pace or a slower one, the
+ * looks in the first half of a block's time are left out, for three seconds at most. All blocks that the node has
  * more are read at once, and the signatures of the latest last commit are verified. The others are not
  * asked anything as long as that goes on. Other endpoints lead while one's own node
  *

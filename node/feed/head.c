@@ -411,6 +411,20 @@ static void look_at_others(struct feed *feed, int64_t now)
         ask_others(feed);
 }
 
+/* Returns whether the own node has just given a block, so that an idle agent need not ask for the next one yet. That holds for
+ * half the time that this block has taken. */
+static bool is_resting(const struct feed *feed, int64_t now)
+{
+    struct height head = view_head(feed->view);
+    if (feed->config.poll_ms < FEED_POLL_MS_DEFAULT || head.n < 2 || own_is_silent(feed, now))
+        return false;
+    const struct view_pulse *last = view_pulse(feed->view, head),
+                            *before = view_pulse(feed->view, height_before(head, 1));
+    int64_t since_ms = now - feed->moved_ms;
+    return last && before && since_ms < FEED_REST_MS &&
+           since_ms < instant_since(last->time, before->time) / 2;
+}
+
 void feed_head_moved(struct feed *feed, uint64_t blocks)
 {
     judge_own(feed);
@@ -428,8 +442,10 @@ void feed_head_look(struct feed *feed, bool now_or_never)
             surveyed(feed);
         return;
     }
-    if (now_or_never || feed->phase == FEED_LIVE ||
-        now - feed->own_asked_ms >= feed_wait(feed, FEED_OTHERS_MS))
+    bool is_due = feed->phase == FEED_LIVE
+                      ? !is_resting(feed, now)
+                      : now - feed->own_asked_ms >= feed_wait(feed, FEED_OTHERS_MS);
+    if (now_or_never || is_due)
         ask(feed, feed->own);
     look_at_others(feed, now);
 }

@@ -44,6 +44,8 @@
 #define FEED_OTHERS_MS 1000    /* between two looks at others than one's own node */
 /* how long an own node may show nothing new before others are looked at, */
 #define FEED_STILL_BLOCKS 3
+#define FEED_REST_MS                                                                               \
+    3000 /* the longest time after a block in which the next one is not asked for */
 #define FEED_STILL_MS 60000  /* and at most: on some chains silence is usual, and a look is cheap */
 #define FEED_PAUSE_MS 250    /* before a round that failed is begun again */
 #define FEED_TROUBLE_MS 5000 /* how long others are looked at after such a round */

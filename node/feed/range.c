@@ -193,6 +193,7 @@ static void reset_seal(struct feed *feed)
 
 static void take_round(struct feed *feed)
 {
+    bool is_first = !feed->live;
     feed_replay(feed);
     reset_seal(feed);
     feed->lost = false;
@@ -206,8 +207,8 @@ static void take_round(struct feed *feed)
     if (feed->leader != feed->own) /* its word has held */
         rpc_suspect(feed->config.rpc, feed->leader, NULL);
     feed->phase = FEED_LIVE;
-    /* neither what a range of days took nor the answers for one block are needed again, and the process runs for months */
-    malloc_trim(0);
+    if (is_first) /* what a range of days took is not needed again, and the process runs for months */
+        malloc_trim(0);
 }
 
 /* --- standing back --- */

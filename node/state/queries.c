@@ -165,11 +165,13 @@ struct instant agent_chain_time(const struct agent *agent)
     return instant_after(agent->core.head_time, since_ms > 0 ? since_ms : 0);
 }
 
-/* Orders two block intervals for qsort(), the shorter first. */
-static int compare_gaps(const void *a, const void *b)
+/* Inserts a gap into the `count` that are sorted. For so few, qsort() takes several times as long. */
+static void insert_gap(int64_t gaps[VIEW_BLOCKS_KEPT], size_t count, int64_t gap_ms)
 {
-    const int64_t *x = a, *y = b;
-    return (*x > *y) - (*x < *y);
+    size_t place = count;
+    for (; place > 0 && gaps[place - 1] > gap_ms; place--)
+        gaps[place] = gaps[place - 1];
+    gaps[place] = gap_ms;
 }
 
 /* Writes the times between the view's blocks, the shortest first, and returns their number. */
@@ -182,10 +184,9 @@ static size_t list_gaps(const struct agent *agent, int64_t gaps[VIEW_BLOCKS_KEPT
     struct height h = view_head(view);
     const struct view_pulse *pulse = view_pulse(view, h), *before;
     for (; pulse && h.n > 1 && (before = view_pulse(view, height_before(h, 1))); pulse = before) {
-        gaps[count++] = instant_since(pulse->time, before->time);
+        insert_gap(gaps, count++, instant_since(pulse->time, before->time));
         h = before->height;
     }
-    qsort(gaps, count, sizeof *gaps, compare_gaps);
     return count;
 }
 

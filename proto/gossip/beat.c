@@ -201,6 +201,14 @@ static bool anything_due(const struct gossip *g)
     return false;
 }
 
+static bool has_peer(const struct gossip *g)
+{
+    for (uint32_t i = 0; i < g->peers_end; i++)
+        if (g->peers[i].used)
+            return true;
+    return false;
+}
+
 static int64_t sooner(int64_t a, int64_t b)
 {
     return a < b ? a : b;
@@ -208,7 +216,9 @@ static int64_t sooner(int64_t a, int64_t b)
 
 struct instant gossip_deadline(const struct gossip *g)
 {
-    int64_t at = sooner(g->digest_at, g->keep_at);
+    int64_t at = g->keep_at;
+    if (has_peer(g))
+        at = sooner(at, g->digest_at);
     if (g->holds)
         at = sooner(at, g->push_at);
     if (has_news(g))

@@ -714,6 +714,15 @@ class Elsewhere(FeedTest):
                     "60:5", heard=grower.heard)
         self.assert_heights(feed, 1, 200)
 
+    def test_rest_after_a_block(self):
+        """Blocks take 5 s there, so at the usual pace the next one is not asked for at once. It is still found."""
+        history, trace = made("--seed", "1")
+        grower = Growing(history, 60)
+        feed = Feed(trace[0], [grower.node], "--everything", "--follow", "--stamp", "--poll", "1000", "--until", "62", heard=grower.heard)
+        self.assert_heights(feed, 1, 62)
+        before, last = feed.of("block")[-2:]
+        self.assertGreater(last["ns"] - before["ns"], 2e9)
+
 
 if __name__ == "__main__":
     if not FEED_TOOL or not MAKE_HISTORY:

@@ -414,6 +414,44 @@ static void test_wake(void **state)
     assert_null(wake);
 }
 
+struct named_wake {
+    char name;
+    char *called; /* the names of those that were, in that order */
+    struct wake *wake, **victim;
+};
+
+static void on_named_wake(void *owner)
+{
+    struct named_wake *named = owner;
+    named->called[strlen(named->called)] = named->name;
+    if (named->victim)
+        wake_destroy(named->victim);
+    wake_destroy(&named->wake);
+}
+
+/* Each destroys itself, so the last one also closes the descriptor that all of them share. */
+static void test_wakes_of_one_loop(void **state)
+{
+    struct world *world = *state;
+    char called[8] = "";
+    struct named_wake wakes[4];
+    for (int i = 0; i < 4; i++) {
+        wakes[i] = (struct named_wake){.name = (char)('a' + i), .called = called};
+        wakes[i].wake = wake_create(world->loop, on_named_wake, &wakes[i]);
+    }
+    wakes[2].victim = &wakes[3].wake;
+    wake_set(wakes[0].wake, INT64_MAX);
+    wake_set(wakes[2].wake, 0);
+    wake_set(wakes[3].wake, 0);
+    wake_set(wakes[1].wake, 0);
+    wake_set(wakes[0].wake, 5);
+    for (int ms = 0; ms < LONG_MS && strlen(called) < 3; ms += 30) {
+        zloop_timer(world->loop, 30, 1, on_later, NULL);
+        (void)zloop_start(world->loop);
+    }
+    assert_string_equal(called, "cba");
+}
+
 /* --- identities --- */
 
 static int file_with(const struct world *world, const char *text)
@@ -521,6 +559,7 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(test_leave, setup, teardown),
         cmocka_unit_test_setup_teardown(test_tied, setup, teardown),
         cmocka_unit_test_setup_teardown(test_wake, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_wakes_of_one_loop, setup, teardown),
         cmocka_unit_test_setup_teardown(test_identity, setup, teardown),
         cmocka_unit_test_setup_teardown(test_identity_copied, setup, teardown),
         cmocka_unit_test_setup_teardown(test_identity_torn, setup, teardown),
