@@ -422,14 +422,17 @@ static const struct command commands[] = {
      "without\npriv_validator_state.json. Refused while a node is running.",
      .run = make, .input = &input, .operand = "[NAME]", .most = 1},
     {"backup restore",
-     "Restores a backup into the node's data folder, and makes the version current that ran with "
-     "it.\nRefused while a node is running. priv_validator_state.json stays as it is, so that "
-     "nothing is\nsigned twice. The data that is replaced is moved to a different folder, not "
-     "deleted.\n\nIf the chain has halted, wait: a restore also replaces the node's WAL, without which it cannot\nsign the rounds of that height again.",
+     "Restores a backup into the node's data folder. With cosmovisor's folders it also makes the\n"
+     "version current that ran with the backup; without them, install that version yourself.\n"
+     "Refused while a node is running. priv_validator_state.json stays as it is, so that nothing is\n"
+     "signed twice. The data that is replaced is moved to a different folder, not deleted.\n\n"
+     "If the chain has halted, wait: a restore also replaces the node's WAL, without which it\n"
+     "cannot sign the rounds of that height again.",
      .run = restore, .input = &input, .bit = FOR_RESTORE, .operand = "NAME|" LATEST, .most = 1},
     {"backup tidy",
-     "Removes the backups that turns have made, and data that a backup has replaced, except for "
-     "the\nlatest process.backups; with 0, none is removed.",
+     "Removes the backups that turns have made, and data that a backup has replaced, except for the\n"
+     "latest process.backups; with 0, none is removed. It also keeps the latest backup of a node\n"
+     "that worked. If the disk is full, it can remove one more.",
      tidy, .input = &input},
     {"backup abandon",
      "Gives up a restore that was interrupted and cannot be finished. The node's files stay as they\nare, even if they are a mixture: use this after you have put whole data in place by hand.",

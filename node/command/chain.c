@@ -123,11 +123,12 @@ static const struct command topics[] = {
      "Exit status\n3 if none of them can be trusted.",
      run, &input, .bit = STATUS, .only_asks = true},
     {"chain validators",
-     "Lists all validators: whether each is in the set and signed the last block, how many are "
-     "ACTIVE\nand in the set, and how far that is above min_validators.",
+     "Lists all validators: whether each is in the set and signed the last block, how many are\n"
+     "ACTIVE and in the set, and on KIRA how far that is above min_validators.",
      run, &input, .bit = VALIDATORS, .only_asks = true},
     {"chain plan",
-     "Shows the current and the next upgrade plan, the files it names, and who has not voted YES.",
+     "Shows the current and the next upgrade plan, and the files that it specifies. On KIRA it also\n"
+     "shows who has not voted YES.",
      run, &input, .bit = PLAN, .only_asks = true},
     {"chain properties", "Shows KIRA's network properties and execution fees.", run, &input,
      .bit = PROPERTIES, .only_asks = true},

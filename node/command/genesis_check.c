@@ -137,10 +137,11 @@ static const struct command_input input = {.options = options,
 
 const struct command genesis_check = {
     "genesis check",
-    "Starts the binary with a genesis file once, alone and offline, with a new key in place of "
-    "a\nvalidator's. Prints ok when a block has been made, and otherwise the module, the field and "
-    "the\nbinary's own message. It finds more than `validate-genesis`, which does not start a "
-    "chain. It\nleaves nothing on the disk.",
+    "Starts the binary with a genesis file once, alone and offline, with a new key in place of a\n"
+    "validator's. Prints ok when a block has been made, and otherwise the module, the field and\n"
+    "the binary's own message. If stagger cannot replace the chain's validator keys, ok means only\n"
+    "that the binary has accepted the state. It finds more than `validate-genesis`, which does not\n"
+    "start a chain. It leaves nothing on the disk.",
     .run = run_check_or_rehearse,
     .input = &input,
     .bit = CHECK,

@@ -29,8 +29,9 @@ static const struct command_input input = {
 
 const struct command command_gossip_key = {
     "gossip-key",
-    "Prints KEY@tcp://host:port for each endpoint in gossip.advertise; the agents of other hosts "
-    "need\nit in gossip.seeds. Without endpoints it prints only the key.\n\nIf agent.dir has no "
-    "keys yet, they are created now. So you can run this on every host before you\nstart the "
-    "first agent.",
+    "Prints KEY@tcp://host:port for each endpoint in gossip.advertise; the agents of other hosts\n"
+    "need it in gossip.seeds. Without endpoints it prints only the key. Only the agents of\n"
+    "validators on KIRA and DCL gossip.\n\n"
+    "If agent.dir has no keys yet, they are created now. So you can run this on every host before\n"
+    "you start the first agent.",
     print, .input = &input};

@@ -175,15 +175,16 @@ static const struct command_input input = {
 
 const struct command command_notify = {
     "notify",
-    "Shows which alerts the agent sends, and to whom: [notify] in its settings.\n\nvote: an "
-    "upgrade comes, and this validator has not voted YES. unready: its node is not ready "
-    "for\nthe upgrade, or the upgrade needs your confirmation. few-ready: six hours before an "
-    "upgrade, too\nfew other validators are ready. failed: a turn does not progress, or has "
-    "failed. away: the\nvalidator is out of the set without a turn, or for longer than planned. "
-    "frozen: too many other\nvalidators are overdue, so no turn starts. halted: the chain has "
-    "stopped, for an upgrade or\nwithout one. digest: other validators have a different genesis. "
-    "trial: a new chain makes blocks,\nand can still be rolled back. verdict: an upgrade has "
-    "succeeded, or was abandoned. node: the\nnode is down, or the agent cannot work. signing: the "
-    "validator signs no blocks, or misses many.\nnetwork: too few validators are live. care: not "
-    "urgent, look at it during the day.",
+    "Shows which alerts the agent sends, and to whom: [notify] in its settings.\n\n"
+    "proposal: an upgrade is being voted on. vote: on KIRA, an upgrade comes, and this validator\n"
+    "has not voted YES. unready: its node is not ready for the upgrade, or the upgrade needs your\n"
+    "confirmation. few-ready: on KIRA, too few validators are ready six hours before an upgrade,\n"
+    "or too few continue after its halt. failed: a turn does not progress, or has failed. away: the\n"
+    "validator is out of the set without a turn, or for longer than planned. frozen: on KIRA and\n"
+    "DCL, too many other validators are overdue, so no turn starts. halted: the chain has stopped,\n"
+    "for an upgrade or without one. digest: on KIRA, other validators have a different genesis.\n"
+    "trial: on KIRA, a new chain makes blocks, and can still be rolled back. verdict: an upgrade\n"
+    "has succeeded, or was abandoned. node: the node is down, or the agent cannot work. signing:\n"
+    "the validator signs no blocks, or misses many. network: too few validators are live. care:\n"
+    "not urgent, look at it during the day.",
     run_notify, .input = &input};

@@ -59,8 +59,9 @@ static const struct command_option options[] = {
     {"reason", "TEXT", "why you take the node down; kept in the journal",
      offsetof(struct wishes, reason), take_reason, .only = PAUSE},
     {"to", "TARGET",
-     "what to install: the name of an upgrade (driver process), an image (docker), or a value "
-     "for your own commands; by default the node is only restarted",
+     "what to install: the name of an upgrade (driver process), an image (docker), or a "
+     "value for your own commands; by default the node is restarted, and command.reinit or "
+     "systemd.reinit still runs",
      offsetof(struct wishes, to), take_target, .only = REBOOT},
     {"file", "FILE",
      "the binary for --to, an archive with it, or its URL; it is put in place and tried first",
@@ -94,8 +95,8 @@ static const struct command_option options[] = {
      "and how to undo them; change nothing",
      offsetof(struct wishes, dry_run), .only = PAUSE | REBOOT | ROLLBACK, .is_in_full = true},
     {"until-boot", NULL,
-     "return to the set by itself after this host has rebooted: `stagger pause --until-boot "
-     "--reason TEXT --wait && reboot`",
+     "end the maintenance by itself after this host has rebooted: `stagger pause "
+     "--until-boot --reason TEXT --wait && reboot`",
      offsetof(struct wishes, until_boot), .only = PAUSE},
     {"wait", NULL, "wait until it is done, and show progress; exit status 4 if it fails",
      offsetof(struct wishes, wait), .only = PAUSE | UNPAUSE | REBOOT | ROLLBACK},
@@ -109,9 +110,9 @@ static const struct command_option options[] = {
      "install a version that seems to belong to the other side of an upgrade, or to change nothing",
      offsetof(struct wishes, force), .only = REBOOT},
     {"for", "WHAT",
-     "out: out of the set, you can stop the node; back: in the set; done: nothing is requested "
-     "or in progress, and the last work succeeded; idle: the same, but also after a failure; "
-     "default done",
+     "out: its turn has come, and the node can be down; back: the turn is over, and the "
+     "validator is in the set; done: nothing is requested or in progress, and the last "
+     "work succeeded; idle: the same, but also after a failure; default done",
      offsetof(struct wishes, what), .only = WAIT, .rule = {VALUE_CHOICE, .words = states}},
     {"timeout", "TIME", "stop waiting after this time, and exit with status 4",
      offsetof(struct wishes, timeout_ms), .only = PAUSE | UNPAUSE | REBOOT | ROLLBACK | WAIT,
@@ -424,15 +425,19 @@ static const struct command_input input = {.options = options,
 
 const struct command command_pause = {
     "pause",
-    "Begins a maintenance by hand, which lasts until `stagger unpause`. The agent stops the node in its turn.\n"
-    "On KIRA and DCL it takes the validator out of the set first, and without a group it only tells you\n"
-    "when to stop the node. A node that is not a validator only waits for its group. Exit status 2: refused.",
+    "Begins a maintenance by hand, which lasts until `stagger unpause`. The agent stops the node\n"
+    "in its turn. On KIRA and DCL it takes the validator out of the set first. With the driver\n"
+    "none, and on KIRA and DCL without a group, it only tells you when to stop the node. A node\n"
+    "that is not a validator waits only for its group, maintenance hours and alerts. Exit status\n"
+    "2: refused.",
     say, &input, .bit = PAUSE};
 
 const struct command command_unpause = {
     "unpause",
-    "Ends the maintenance: the agent starts the node, waits until it is in sync, and returns the validator "
-    "to\nthe set. If the pause has not happened yet, this cancels it. It also lets a node start\nwhose key has signed elsewhere, after ten blocks without that signature. Exit status 2: refused.",
+    "Ends the maintenance: the agent starts the node, unless the driver is none, and waits until\n"
+    "it is in sync. On KIRA and DCL it then returns the validator to the set. If the pause has not\n"
+    "happened yet, this cancels it. It also lets a node start whose key has signed elsewhere,\n"
+    "after ten blocks without that signature. Exit status 2: refused.",
     say, &input, .bit = UNPAUSE};
 
 const struct command command_hold = {
@@ -444,8 +449,8 @@ const struct command command_unhold = {"unhold", "Allows turns again after `stag
 
 const struct command command_unfreeze = {
     "unfreeze",
-    "Allows turns although too many validators are overdue from theirs: the agent accepts those "
-    "as\nlost. Help them return first if you can.",
+    "KIRA and DCL: allows turns although too many validators are overdue from theirs: the agent\n"
+    "accepts those as lost. Help them return first if you can.",
     say, &input, .bit = OTHER};
 
 const struct command command_forget = {
@@ -458,24 +463,28 @@ const struct command command_forget = {
 
 const struct command command_reboot = {
     "reboot",
-    "Restarts the node (not the host) when this validator's turn comes: the agent stops the "
-    "node,\ninstalls what --to names, starts the node, and returns the validator to the set. It "
-    "first checks\nthat the target exists. Until the turn starts, `stagger cancel` cancels the "
-    "request. A node that\nis not a validator only waits for its group, if it has one. A node that should sign and does\nnot is restarted at once, and so is one on a halted chain. Exit status 2: refused.",
+    "Restarts the node (not the host) when this validator's turn comes: the agent stops the node,\n"
+    "installs what --to names, and starts the node. On KIRA and DCL the validator is out of the\n"
+    "set during that time. The agent first checks the target, if the driver can. Until the turn\n"
+    "starts, `stagger cancel` cancels the request. A node that is not a validator waits only for\n"
+    "its group, maintenance hours and alerts. A node that should sign and does not, or whose chain\n"
+    "has halted, is restarted at once if its group allows that. Exit status 2: refused.",
     say, &input, .bit = REBOOT};
 
 const struct command command_rollback = {
     "rollback",
-    "Undoes the latest patch, and says first what would be lost. During its trial, the previous version\n"
-    "returns with its data, as by `stagger cancel --restore`. Later it is installed on the present data,\n"
-    "as by `stagger reboot --to`. A rollback never crosses an upgrade of the chain. Exit status 2: refused.",
+    "Undoes the latest patch, and says first what would be lost. During its trial, the previous\n"
+    "version returns, with its data if there is a backup, as by `stagger cancel --restore`. Later\n"
+    "it is installed on the present data, as by `stagger reboot --to`. A rollback never crosses an\n"
+    "upgrade of the chain. Exit status 2: refused.",
     say, &input, .bit = ROLLBACK};
 
 const struct command command_cancel = {
     "cancel",
-    "Cancels a restart: one that is waiting for its turn, one in progress, or a new version on trial\n"
-    "that does not sign. The previous version returns with its data. Otherwise cancels a pause that\n"
-    "is waiting. Exit status 2: there is nothing to cancel.",
+    "Cancels a restart: one that is waiting for its turn, one in progress, or a new version on\n"
+    "trial that does not sign. If the installation has begun, the previous version returns, with\n"
+    "its data if there is a backup. If there is no restart, it cancels a pause that is waiting.\n"
+    "Exit status 2: there is nothing to cancel.",
     say, &input, .bit = CANCEL};
 
 static int choose(struct command_call *call)

@@ -320,10 +320,11 @@ static const struct command_input input = {
 
 static const struct command command = {
     COMMAND,
-    "Runs the agent: it stays next to one validator's node and takes its turns. `stagger "
-    "reboot`,\n`pause`, `hold` and others tell it what to do, and `stagger status` shows what it is "
-    "doing.\n\nSIGHUP reads the settings again. SIGTERM and SIGINT stop the agent, at any moment: "
-    "the next\nstart finishes what it was doing.",
+    "Runs the agent: it stays next to one node and takes its turns. `stagger reboot`, `pause`,\n"
+    "`hold` and others tell it what to do, and `stagger status` shows what it is doing.\n\n"
+    "SIGHUP reads [limits], agent.log and agent.expected again; other settings need a restart of\n"
+    "the agent. SIGTERM and SIGINT stop the agent, at any moment: the next start finishes what it\n"
+    "was doing.",
     obey, .input = &input};
 
 int command_run(int argc, char **argv)

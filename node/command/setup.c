@@ -547,8 +547,9 @@ static const struct command_option options[] = {
      "input",
      offsetof(struct setup, import), .take = take_filled},
     {"user", "NAME",
-     "the user that runs the agent; default stagger, or the node's user if the agent starts the "
-     "node or an upgrade makes its data",
+     "the user that runs the agent; default stagger, or the node's user if the agent "
+     "starts the node or an upgrade makes its data, or root if only root can use Docker's "
+     "socket",
      offsetof(struct setup, user_name), .take = take_filled},
     {"root", "DIR", "set up this folder tree, such as an image, instead of this host",
      offsetof(struct setup, root), .take = take_filled},

@@ -411,7 +411,8 @@ static const struct command_option options[] = {
     {"charter", "HEX8", "count the joins with this charter, instead of the one in your settings",
      offsetof(struct wishes, charter), .take = charter_take},
     {"verify", NULL,
-     "verify every validator set, result and commit, even if that takes more than 1000 blocks",
+     "verify every validator set, result and commit, even if that takes more than 1000 "
+     "blocks; on a chain without a pause, only with --all or --epoch",
      .at = offsetof(struct wishes, verify)},
     {"quick", NULL, "read only the blocks that the draw needs, even if they are few",
      .at = offsetof(struct wishes, quick)},
@@ -434,7 +435,7 @@ static const struct command_input input = {
 
 const struct command command_turns = {
     COMMAND,
-    "Computes from a node's blocks whose turn it is: who is in the queue, who has a permit, why "
-    "the\nbudget is what it is, and who is down. It verifies everything that a hash or signature "
-    "covers,\nand names the node if something is wrong.",
+    "Computes from a node's blocks whose turn it is: who is in the queue, who has a permit, why\n"
+    "the budget is what it is, and who is down. It verifies what it reads by the chain's hashes\n"
+    "and signatures, and names the node if something is wrong.",
     tell, .input = &input, .only_asks = true};

@@ -111,7 +111,7 @@ static const struct command verbs[] = {
 
 static const struct command_family family = {
     .begin = "usage: stagger tx VERB [OPTIONS]\n\nSends one transaction from your own account, or "
-             "signs it offline.\n",
+             "signs it offline. For KIRA and DCL only.\n",
     .end = "\nExit status 0: done (with --wait: it took effect); 1: a usage, configuration or key "
            "error;\n2: a guard refused; 3: the network did not answer; 4: refused by the chain, "
            "failed, or timed\nout. After 1, 2 and 3 nothing was sent, unless the message says "

@@ -113,15 +113,16 @@ static const struct command_option options[] = {
      offsetof(struct tx_wish, class_minutes), .only = JOIN,
      .rule = {VALUE_WHOLE, CLASS_MIN, CLASS_MAX, NULL}},
     {"charter", "HEX",
-     "first 8 hex digits of the charter's hash, in lower case; default that of [charter] in "
-     "the settings",
+     "first 8 hex digits of the charter's hash, in lower case; default that of [charter] "
+     "in the settings; needed with --offline",
      offsetof(struct tx_wish, charter), charter_take, .only = JOIN},
     {"consensus-key", "KEY",
-     "DCL, offline: ed25519 key of the validator in base64 or 64 hex digits; default the "
-     "node's",
+     "DCL: ed25519 key of the validator in base64 or 64 hex digits; default the node's; "
+     "needed with --offline",
      offsetof(struct tx_wish, consensus_key), take_key, .only = JOIN},
     {"moniker", "NAME",
-     "DCL, offline: the validator's name in the transaction; default that of its record",
+     "DCL: the validator's name in the transaction; default that of its record; needed "
+     "with --offline",
      offsetof(struct tx_wish, request.moniker), .only = JOIN},
     {"proposal", "N", "the proposal to vote on", offsetof(struct tx_wish, proposal), take_number,
      .only = VOTE},

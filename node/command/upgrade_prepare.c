@@ -564,7 +564,8 @@ static const struct command_option options[] = {
     {"stays-down", NULL, "with --height: you have made sure that nothing restarts the node",
      .at = offsetof(struct arguments, stays_down)},
     {"checksum", "SUM",
-     "the checksum that the file must have, as sha256:HEX; `none` accepts any file",
+     "the checksum that the file must have, as sha256:HEX; `none` accepts a plan that has "
+     "no checksum",
      offsetof(struct arguments, checksum), .take = take_filled},
     {"info", "TEXT", "with --name, the plan's `info`", .at = offsetof(struct arguments, info)},
     {"url", "URL", "with --name, where the binary or an archive with it is",
@@ -605,11 +606,13 @@ static const struct command_input input = {
 
 const struct command upgrade_prepare = {
     COMMAND,
-    "Puts the binary of the scheduled upgrade in the place where the node will be started from, "
-    "and\ntries it once. It comes from the address in the plan, or from you, and its checksum is "
-    "verified.\nA binary that is there already is kept, unless you pass --file. The agent does the "
-    "same by\nitself if process.download allows it. The plan's binary is tried in a sandbox, unless\nupgrade.mode is auto.\n\n"
-    "With --height it also schedules an upgrade for which the chain has no plan. The agent sets the\n"
-    "node's halt-height, restarts it in its turn, and installs the version when it has halted. A\n"
-    "different --height moves that upgrade, and `stagger upgrade cancel` drops it.",
+    "Puts the binary of the scheduled upgrade in the place where the node will be started from,\n"
+    "and tries it once. It comes from the address in the plan, or from you. A download from the\n"
+    "plan is compared with the plan's checksum, if there is one. Your own file is not: pass\n"
+    "--checksum for it. A binary that is there already is kept, unless you pass --file. The agent\n"
+    "does the same by itself if process.download allows it. The plan's binary is tried in a\n"
+    "sandbox, unless upgrade.mode is auto.\n\n"
+    "With --height it also schedules an upgrade for which the chain has no plan. The agent sets\n"
+    "the node's halt-height, restarts it in its turn, and installs the version when it has halted.\n"
+    "A different --height moves that upgrade, and `stagger upgrade cancel` drops it.",
     run_upgrade_prepare, .input = &input};

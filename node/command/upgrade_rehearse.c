@@ -275,8 +275,9 @@ static const struct command_input input = {
 
 const struct command upgrade_rehearse = {
     "upgrade rehearse",
-    "Makes the genesis of a scheduled upgrade from the state that the node has now, starts the "
-    "new\nversion with it once, alone and offline, and prints how long that took and how much disk "
-    "it\nneeded. The node keeps running: its state is copied first, and the rehearsal runs at "
-    "low\npriority. It leaves nothing on the disk. A downloaded binary runs in a sandbox, unless\nupgrade.mode is auto.",
+    "For KIRA's upgrades with a new genesis. Makes the genesis of a scheduled upgrade from the\n"
+    "state that the node has now, starts the new version with it once, alone and offline, and\n"
+    "prints how long that took and how much disk it needed. The node keeps running: its state is\n"
+    "copied first, and the rehearsal runs at low priority. It leaves nothing on the disk. A\n"
+    "downloaded binary runs in a sandbox, unless upgrade.mode is auto.",
     run_upgrade_rehearse, .input = &input};

@@ -481,9 +481,10 @@ static const struct command_input question = {
 
 const struct command upgrade_status = {
     "upgrade status",
-    "Shows the upgrade that comes or is in progress: whether this node is ready, how many others "
-    "are,\nand who is not. While the chain is halted, for whatever reason, it shows how much voting "
-    "power\nis back, and whom to call. With --node it asks the chain, and needs no agent.",
+    "Shows the upgrade that comes or is in progress: whether this node is ready, and on KIRA and\n"
+    "DCL how many others are, and who is not. While the chain is halted, for whatever reason, it\n"
+    "shows how much voting power is back, and whom to call. With --node it asks the chain, and\n"
+    "needs no agent.",
     run_upgrade_request,
     &question,
     .bit = STATUS,
@@ -491,9 +492,10 @@ const struct command upgrade_status = {
 
 const struct command upgrade_go = {
     "upgrade go",
-    "Confirms the scheduled upgrade: it starts when its time has come, or now if the chain "
-    "has\nalready halted for it. Needed once for each upgrade if upgrade.mode is ask.\n"
-    "It also confirms that the node has halted at an agreed height, if the status asks for that.",
+    "On KIRA, confirms the scheduled upgrade: it starts when its time has come, or now if the\n"
+    "chain has already halted for it. Needed once for each upgrade if upgrade.mode is ask. On other\n"
+    "chains too, it confirms that the node has halted at an agreed height, if the status asks for\n"
+    "that.",
     run_upgrade_request, &order, .bit = ORDER};
 
 const struct command upgrade_cancel = {
@@ -505,17 +507,17 @@ const struct command upgrade_cancel = {
 
 const struct command upgrade_give_up = {
     "upgrade give-up",
-    "Reports that this attempt makes no blocks. When more than two thirds of the others report "
-    "the\nsame, all abandon it and return to the old version.",
+    "KIRA: reports that this attempt makes no blocks. When validators with more than two thirds of\n"
+    "the voting power report that, all abandon it and return to the old version.",
     run_upgrade_request, &order, .bit = ORDER};
 
 const struct command upgrade_retry = {
     "upgrade retry",
-    "Tries this attempt again, with the present binary and data. Takes back a `give-up`.",
+    "KIRA: tries this attempt again, with the present binary and data. Takes back a `give-up`.",
     run_upgrade_request, &order, .bit = ORDER};
 
 const struct command upgrade_trust = {
     "upgrade trust",
-    "Starts with this node's last block and genesis although not enough others report the "
-    "same.\nCompare them with the other operators first.",
+    "KIRA: starts with this node's last block and genesis although not enough others report the\n"
+    "same. Compare them with the other operators first.",
     run_upgrade_request, &order, .bit = ORDER};

@@ -355,10 +355,12 @@ static const struct command_input input = {
 
 const struct command upgrade_run = {
     "upgrade run",
-    "Takes this host through the next upgrade, in the foreground, and prints each step: it "
-    "waits\nuntil the chain halts, makes the next genesis, compares it, starts the new version, and "
-    "returns\nto the old one with the others if the new one makes no blocks. It does the work of "
-    "`stagger run`\nwith upgrade.mode = auto, and replaces it: only one of the two can run.\n\nExit "
-    "status 0: the new version is final; 4: it was abandoned, or this command was interrupted;\n2: "
-    "no upgrade is scheduled. Ctrl-C is safe at any moment: start it again, and it continues.",
+    "Takes this host through the next upgrade, in the foreground, and prints each step: it waits\n"
+    "until the chain halts, and starts the new version. On KIRA it also makes and compares the\n"
+    "next genesis if the upgrade needs one, and returns to the old version with the others if the\n"
+    "new one makes no blocks. It does the work of `stagger run` with upgrade.mode = auto, and\n"
+    "replaces it: only one of the two can run.\n\n"
+    "Exit status 0: the new version is final; 4: it was abandoned, or this command was\n"
+    "interrupted; 2: no upgrade is scheduled. Ctrl-C is safe at any moment: start it again, and it\n"
+    "continues.",
     run_upgrade_in_foreground, .input = &input};

@@ -464,11 +464,12 @@ static const struct command_input input = {
 
 static const struct command command = {
     COMMAND,
-    "Shows a network on a live page, from a node's blocks: who is live, whose turn it is, who is "
-    "out,\nand which upgrade comes. It needs no agent and no key, and sends nothing to the chain. "
-    "It prints\nthe page's address; Ctrl-C ends it.\n\nWith --agent URL... it shows several agents "
-    "of yours, on any chains: the version, the\nworst problem, and the next upgrade. The soonest "
-    "upgrade that is not ready comes first. An agent\nhas 8 seconds to answer, one from a file 4, or --timeout.",
+    "Shows a network on a live page, from a node's blocks: who is live, whose turn it is, who is\n"
+    "out, and which upgrade comes. It needs no agent and no key, and sends nothing to the chain.\n"
+    "It prints the page's address; Ctrl-C ends it.\n\n"
+    "With --agent URL... it shows several agents of yours, on any chains: the version, the worst\n"
+    "problem, and the next upgrade. The soonest upgrade that is not ready comes first. Each agent\n"
+    "has 8 seconds to answer, or 4 if any of them is from a file; --timeout changes that.",
     run_watch, .input = &input, .only_asks = true};
 
 /* Runs `stagger watch`, after rewriting "--agent A B" as "--agent A --agent B". */

@@ -29,7 +29,8 @@
 
 /* [chain] */
 IS_CHOICE(CHAIN_KIND, "chain", "kind", "chain", "kira", chain_names, "KIND",
-          "the kind of chain; if it is not set, commands ask the node")
+          "the kind of chain; if it is not set, commands such as `stagger chain` ask the node, "
+          "but the agent uses the default")
 IS_TEXT(CHAIN_ID, "chain", "id", "chain-id", NULL, 1, 50, "ID",
         "the chain id that the nodes must have; by default the one that they report")
 IS_URL(CHAIN_NODE, "chain", "node", "node", "http://127.0.0.1:26657", "RPC of your own node")
@@ -40,7 +41,7 @@ IS_PATH(CHAIN_CA_FILE, "chain", "ca_file", "ca-file", NULL, "FILE",
 IS_TEXT(CHAIN_PREFIX, "chain", "prefix", "prefix", NULL, 1, 32, "TEXT",
         "prefix of account addresses; by default the chain's")
 IS_TEXT(CHAIN_DENOM, "chain", "denom", "denom", NULL, 3, 128, "TEXT",
-        "denomination of fees; by default the chain's")
+        "KIRA: denomination of fees; default ukex")
 IS_DURATION(CHAIN_TIMEOUT, "chain", "timeout", "timeout", "10s", 100, 300000,
             "how long to wait for an answer of a node")
 IS_WHOLE(CHAIN_IN_FLIGHT, "chain", "in_flight", "in-flight", "16", 1, 64,
@@ -66,47 +67,53 @@ IS_WHOLE(ACCOUNT_PASSPHRASE_FD, "account", "passphrase_fd", "passphrase-fd", NUL
 
 /* [charter]: what is unset follows charter_default() */
 IS_WHOLE(CHARTER_MIN_VALIDATORS, "charter", "min_validators", "min-validators", NULL, 1, 16384,
-         "how many active validators the network needs; default the chain's")
+         "KIRA and DCL: how many active validators the network needs; default the chain's on "
+         "KIRA, and 1 on DCL")
 IS_WHOLE(CHARTER_EPOCH_BLOCKS, "charter", "epoch_blocks", "epoch-blocks", NULL, 2, 120,
-         "how many blocks an epoch has (W); default 3")
+         "KIRA and DCL: how many blocks an epoch has (W); default 3")
 IS_WHOLE(CHARTER_LIVE_BLOCKS, "charter", "live_blocks", "live-blocks", NULL, 1, 10,
          "a validator counts as live if it has signed one of this many latest blocks (k); "
          "default 3")
 IS_WHOLE(CHARTER_ROUND_BLOCKS, "charter", "round_blocks", "round-blocks", NULL, 40, 2398,
-         "how many blocks a round has (L); default 1200")
+         "KIRA and DCL: how many blocks a round has (L); default 1200")
 IS_WHOLE(CHARTER_JOINS_MAX, "charter", "joins_max", "joins-max", NULL, 3, 20,
-         "how often one validator can join the queue in a round (J); default 8")
+         "KIRA and DCL: how often one validator can join the queue in a round (J); default 8")
 IS_WHOLE(CHARTER_REFERENCE_BLOCKS, "charter", "reference_blocks", "reference-blocks", NULL, 80,
          UINT64_C(1) << 40,
-         "how many past blocks are used to find the network's reference size (M); default "
-         "7200, more if blocks are faster than 6s")
+         "KIRA and DCL: how many past blocks are used to find the network's reference size "
+         "(M); default 7200, more if blocks are faster than 6s")
 SETTING(CHARTER_PHI, "charter", "phi", "phi", SETTING_IS_FRACTION, NULL, 2, 3, NULL, "FRACTION",
-        "the part of the network that must stay live; default 2/3")
+        "KIRA and DCL: the part of the network that must stay live; default 2/3")
 IS_WHOLE(CHARTER_RESERVE, "charter", "reserve", "reserve", NULL, 0, 16384,
-         "how many validators can fail suddenly without breaking the floor (r); default one "
-         "in 25")
+         "how many validators can fail suddenly without breaking the floor (r); default one in "
+         "25. On chains other than KIRA and DCL, 0 turns the reserve off, and other numbers "
+         "have no effect")
 /* enum draw_order */
 IS_CHOICE(CHARTER_ORDER, "charter", "order", "order", "long-first", orders, "ORDER",
-          "who comes first in the queue; long-first prefers validators that expect a long "
-          "downtime")
+          "KIRA and DCL: who comes first in the queue; long-first prefers validators that "
+          "expect a long downtime")
 SETTING(CHARTER_RAMP, "charter", "ramp", "ramp", SETTING_IS_PAIR, NULL, 0, 16384, NULL, "A,B",
-        "start slowly: allow A turns at first, and B more for each validator that has "
-        "returned; default off")
+        "KIRA and DCL: start slowly, and allow A turns at first, and B more for each "
+        "validator that has returned; default off")
 IS_WHOLE(CHARTER_SETTLE_BLOCKS, "charter", "settle_blocks", "settle-blocks", NULL, 1, 100,
-         "how many blocks a validator must sign before its turn is complete (m); default 3")
+         "KIRA and DCL: a turn is complete after this many blocks, counted from the "
+         "validator's first signature (m); default 3")
 IS_DURATION(CHARTER_BLOCK_TIME, "charter", "block_time", "block-time", "6s", 50, 3600000,
             "the usual time between blocks; the default of charter.reference_blocks depends on "
             "it")
 
 /* [tx] */
-IS_WHOLE(TX_GAS, "tx", "gas", "gas", "200000", 1, INT64_MAX, "gas limit")
+IS_WHOLE(TX_GAS, "tx", "gas", "gas", "200000", 1, INT64_MAX, "KIRA and DCL: gas limit")
 SETTING(TX_FEE, "tx", "fee", "fee", SETTING_IS_COIN, NULL, 0, UINT64_MAX, NULL, "COIN",
-        "fee, such as 100ukex; default what the chain asks for now")
+        "KIRA: the fee for `stagger tx`; default what the chain asks for now, which is what "
+        "the agent always pays")
 /* timeout_height = latest height + this */
 IS_WHOLE(TX_TIMEOUT_BLOCKS, "tx", "timeout_blocks", "timeout-blocks", "20", 1, 100000,
-         "how many blocks a transaction can wait before it expires")
+         "how many blocks a transaction of `stagger tx` can wait before it expires; the agent "
+         "does not use this")
 IS_DURATION(TX_WAIT_MAX, "tx", "wait_max", "wait-max", "10m", 1000, 86400000,
-            "how long `--wait` waits at most")
+            "how long `stagger tx --wait` waits at most; if this is not set, it also gives up "
+            "after 2 minutes without a block")
 
 /* [agent] */
 IS_PATH(AGENT_DIR, "agent", "dir", "dir", "./stagger", "DIR",
@@ -131,24 +138,27 @@ IS_WHOLE(LIMITS_FLOOR, "limits", "floor", "floor", "0", 0, 16384,
 IS_WHOLE(LIMITS_MAX_OFFLINE, "limits", "max_offline", "max-offline", "0", 0, 16384,
          "your own limit for how many validators can be out at once; 0 sets no limit")
 SETTING(LIMITS_FREEZE, "limits", "freeze", "freeze", SETTING_IS_WHOLE, NULL, 0, 16384, NULL, "Z",
-        "start no turns while this many validators are overdue; 0 turns this off; default "
-        "one in 20 validators, at least 2")
+        "KIRA and DCL: start no turns while this many validators are overdue; 0 turns this "
+        "off; default one in 20 validators, at least 2")
 IS_DURATION(LIMITS_WINDOW_MARGIN, "limits", "window_margin", "window-margin", "10m", 0, 86400000,
-            "be back in the set this long before an upgrade")
+            "start a turn only if it is expected to end this long before an upgrade")
 IS_WHOLE(LIMITS_DOMAIN_MAX, "limits", "domain_max", "domain-max", "0", 0, 16384,
-         "how many validators of this failure domain (gossip.domain) can be out at once; 0 "
-         "sets no limit")
+         "KIRA and DCL: how many validators of this failure domain (gossip.domain) can be out "
+         "at once; 0 sets no limit")
 IS_WHOLE(LIMITS_FAILURES_MAX, "limits", "failures_max", "failures-max", "0", 0, 16384,
-         "start no turns if other agents report this many failed turns; 0 turns this off")
+         "KIRA and DCL: start no turns if other agents report this many failed turns; 0 turns "
+         "this off")
 /* limits_policy() reads them */
 IS_TEXT(LIMITS_HOURS, "limits", "hours", "hours", NULL, 1, 40, "FROM-TO",
         "maintenance hours in UTC, such as 22:00-04:00; default always")
 IS_WHOLE(LIMITS_ATTEMPTS, "limits", "attempts", "attempts", "3", 1, 100,
-         "how often to try an installation before the old version is restored")
+         "how often a step of a patch can fail, or its new version can exit, before the old "
+         "version is restored")
 IS_DURATION(LIMITS_RETRY, "limits", "retry", "retry", "30s", 100, 3600000,
-            "how long to wait before a failed installation is tried again")
+            "how long to wait before a failed step or a refused transaction is tried again")
 IS_DURATION(LIMITS_TRIAL, "limits", "trial", "trial", "10m", 1000, 86400000,
-            "how long a new version can make no progress before the old one is restored")
+            "how long a new version can make no progress before it counts as failed; after a "
+            "patch, the old version is then restored")
 /* node/notify/alerts.h */
 IS_URL(LIMITS_PROMETHEUS, "limits", "prometheus", "prometheus", NULL,
        "a Prometheus such as http://127.0.0.1:9090: no turn starts while an alert is firing there")
@@ -158,7 +168,8 @@ IS_TEXT(LIMITS_ALERTS, "limits", "alerts", "alerts", NULL, 1, 400, "PATTERN",
         "which alerts prevent a turn: a regular expression for their names, such as "
         "^Node|DiskFull; !Watchdog means all except Watchdog; default all")
 IS_CHOICE(LIMITS_PROMETHEUS_AWAY, "limits", "prometheus_away", "prometheus-away", "wait", aways,
-          "WHAT", "what to do while Prometheus is unreachable: wait, or start turns")
+          "WHAT",
+          "what to do while Prometheus or Alertmanager is unreachable: wait, or start turns")
 
 /* [group]: coord/GROUP.md. It is the same on all hosts of the group. */
 SETTING(GROUP_MEMBERS, "group", "members", "group-members", SETTING_IS_URLS, NULL, 0,
@@ -179,17 +190,21 @@ IS_DURATION(GROUP_TRIAL, "group", "trial", "group-trial", "5m", 1000, 86400000,
 
 /* [gossip] */
 SETTING(GOSSIP_LISTEN, "gossip", "listen", "listen", SETTING_IS_ENDPOINT, NULL, 0, 0, NULL,
-        "ENDPOINT", "where other agents reach this one: tcp://0.0.0.0:26670; default nowhere")
+        "ENDPOINT",
+        "KIRA and DCL: where other agents reach this one: tcp://0.0.0.0:26670; default "
+        "nowhere")
 SETTING(GOSSIP_ADVERTISE, "gossip", "advertise", "advertise", SETTING_IS_ENDPOINTS, NULL, 0,
         RECORD_ENDPOINTS_MAX, NULL, "ENDPOINTS",
-        "the address that others should use: tcp://host:port, at most two")
+        "KIRA and DCL: the address that others should use: tcp://host:port, at most two")
 SETTING(GOSSIP_SEEDS, "gossip", "seeds", "seeds", SETTING_IS_SEEDS, NULL, 0, SETTINGS_LIST_MAX,
-        NULL, "SEEDS", "the first agents to connect to: KEY@tcp://host:port, ...")
+        NULL, "SEEDS", "KIRA and DCL: the first agents to connect to: KEY@tcp://host:port, ...")
 SETTING(GOSSIP_PROXY, "gossip", "proxy", "proxy", SETTING_IS_ADDRESS, NULL, 0, 0, NULL, "HOST:PORT",
-        "SOCKS5 proxy for outgoing connections")
+        "KIRA and DCL: SOCKS5 proxy for outgoing gossip connections")
 IS_TEXT(GOSSIP_DOMAIN, "gossip", "domain", "domain", NULL, 1, 32, "NAME",
-        "failure domain, such as a data centre: validators that share it fail together")
-IS_BOOL(GOSSIP_OFF, "gossip", "off", "no-gossip", "no", "do not use gossip")
+        "KIRA and DCL: failure domain, such as a data centre: validators that share it fail "
+        "together")
+IS_BOOL(GOSSIP_OFF, "gossip", "off", "no-gossip", "no",
+        "do not use gossip, which only the agents of validators on KIRA and DCL use")
 
 /* [runtime]. The sections of the drivers follow, up to [hooks]; `stagger setup` takes that range as
  * the settings of the node. */
@@ -197,7 +212,7 @@ IS_CHOICE(RUNTIME_DRIVER, "runtime", "driver", "runtime", "none", runtimes, "DRI
           "what runs the node")
 IS_BOOL(RUNTIME_SIGNS_ON, "runtime", "signs_on", "signs-on", "no",
         "other nodes sign for this validator while this node is down, as with horcrux; on a "
-        "chain without a pause, the node then needs no turn")
+        "chain without a pause, the node then does not wait for a permit")
 
 /* [process] */
 IS_PATH(PROCESS_HOME, "process", "home", "process-home", NULL, "DIR",
@@ -206,20 +221,25 @@ IS_PATH(PROCESS_HOME, "process", "home", "process-home", NULL, "DIR",
 IS_TEXT(PROCESS_NAME, "process", "name", "process-name", NULL, 1, 64, "NAME",
         "file name of the node's binary (DAEMON_NAME)")
 SETTING(PROCESS_ARGS, "process", "args", "process-args", SETTING_IS_COMMAND, "start", 1, 800, NULL,
-        "WORDS", "the arguments with which the node is started")
+        "WORDS",
+        "the arguments with which the node is started; only the driver `process` starts it "
+        "with these")
 IS_DURATION(PROCESS_GRACE, "process", "grace", "process-grace", "30s", 0, 600000,
-            "how long the node and its children have between SIGTERM and SIGKILL; "
-            "$DAEMON_SHUTDOWN_GRACE also sets it")
+            "with the driver `process`, how long the node and its children have between SIGTERM "
+            "and SIGKILL; $DAEMON_SHUTDOWN_GRACE also sets it")
 IS_DURATION(PROCESS_RESTART, "process", "restart", "process-restart", "1s", 10, 600000,
-            "pause before a node that has exited is started again; doubles up to a minute")
+            "with the driver `process`, the pause before a node that has exited is started again; "
+            "doubles up to a minute")
 /* enum on_stop of the driver */
 IS_CHOICE(PROCESS_ON_STOP, "process", "on_stop", "process-on-stop", "leave", on_stops, "WHAT",
-          "what to do with the node when the agent is stopped")
+          "with the driver `process`, what to do with the node when the agent is stopped")
 /* If these three are not set, cosmovisor's variables apply: UNSAFE_SKIP_BACKUP and DAEMON_... */
 IS_WHOLE(PROCESS_BACKUPS, "process", "backups", "process-backups", "2", 0, 100,
          "how many backups of the node's data to keep; 0: make none")
 IS_BOOL(PROCESS_DOWNLOAD, "process", "download", "process-download", "no",
-        "download the binary that a plan names, before its height")
+        "download the binary or image that an upgrade plan specifies; if neither this nor "
+        "$DAEMON_ALLOW_DOWNLOAD_BINARIES is set, the agent downloads on KIRA and not on other "
+        "chains")
 IS_PATH(PROCESS_BACKUP_DIR, "process", "backup_dir", "process-backup-dir", NULL, "DIR",
         "folder of the backups; default $DAEMON_DATA_BACKUP_DIR, else next to the data")
 IS_PATH(PROCESS_LOG, "process", "log", "process-log", NULL, "FILE",
@@ -231,23 +251,26 @@ IS_CHOICE(PROCESS_USER, "process", "user", "process-user", "auto", node_users, "
 
 /* [upgrade] */
 IS_CHOICE(UPGRADE_MODE, "upgrade", "mode", "upgrade-mode", "ask", upgrade_modes, "MODE",
-          "whether the agent takes the node through upgrades that halt the chain; ask waits "
-          "for `stagger upgrade go`, auto does not wait, and off leaves them to you")
+          "KIRA: whether the agent takes the node through the chain's upgrades; ask waits for "
+          "`stagger upgrade go`, auto does not wait, and off leaves them to you. On every "
+          "chain, auto tries a plan's binary without a sandbox")
 IS_BOOL(UPGRADE_AT_HEIGHT, "upgrade", "at_height", "upgrade-at-height", "no",
         "install the new version at the height of an upgrade; if this is not set, the "
         "driver `process` does so and the others do not")
 /* node/binary/resource.h */
 IS_TEXT(UPGRADE_RESOURCES, "upgrade", "resources", "upgrade-resources", NULL, 1, 800, "LIST",
-        "what to do with each resource of an upgrade plan, such as `sekai-node: program, "
-        "explorer: ignored`")
+        "KIRA: what to do with each resource of an upgrade plan, such as `sekai-node: "
+        "program, explorer: ignored`")
 IS_TEXT(UPGRADE_CHECKSUM, "upgrade", "checksum", "upgrade-checksum", NULL, 1, 140, "SUM",
-        "checksum of the binary if a plan has none: sha256:HEX, or none to accept what comes "
-        "over https")
+        "KIRA: checksum of the binary if a plan has none: sha256:HEX, or none to accept what "
+        "comes over https")
 IS_COMMAND(UPGRADE_BUILD, "upgrade", "build", "upgrade-build", NULL,
            "builds the binary if a plan specifies source code, such as `make install`, or "
            "`docker build` for an image; by default source code is refused")
 IS_BOOL(UPGRADE_QUIET, "upgrade", "quiet", "upgrade-quiet", "yes",
-        "let the node accept no transactions while a new chain can still be rolled back")
+        "KIRA: let the node accept no transactions while a new chain can still be rolled "
+        "back; this needs another restart, so it is skipped if the chain cannot do without this "
+        "validator")
 
 /* [docker] */
 IS_PATH(DOCKER_SOCKET, "docker", "socket", "docker-socket", "/var/run/docker.sock", "FILE",
@@ -294,9 +317,9 @@ IS_COMMAND(HOOKS_PRE_STOP, "hooks", "pre_stop", "pre-stop", NULL, "runs before t
 IS_COMMAND(HOOKS_POST_STOP, "hooks", "post_stop", "post-stop", NULL,
            "runs after the node is stopped")
 IS_COMMAND(HOOKS_PRE_EXPORT, "hooks", "pre_export", "pre-export", NULL,
-           "runs before an upgrade creates the new data and genesis from the halted chain")
+           "KIRA: runs before an upgrade creates the new data and genesis from the halted chain")
 IS_COMMAND(HOOKS_POST_EXPORT, "hooks", "post_export", "post-export", NULL,
-           "runs after an upgrade has created the new data and genesis")
+           "KIRA: runs after an upgrade has created the new data and genesis")
 IS_COMMAND(HOOKS_PRE_REINIT, "hooks", "pre_reinit", "pre-reinit", NULL,
            "runs before the new version is installed")
 IS_COMMAND(HOOKS_POST_REINIT, "hooks", "post_reinit", "post-reinit", NULL,

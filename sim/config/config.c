@@ -77,7 +77,7 @@ static const struct entry table[] = {
      .kind = KIND_OTHER, .set = config_set_node, .expected = "the address of an RPC with its port"},
     {.key = {"network", "NAME", "hub", SECTION_WORLD, PAIR_NETWORK, false,
              "a network with the voting powers of a known Cosmos chain: hub, osmosis, "
-             "celestia, dydx or sei; or with equal powers"},
+             "celestia, dydx or sei; equal gives all validators the same power"},
      .kind = VALUE_CHOICE, FIELD(network),
      .words = WORDS("hub", "osmosis", "celestia", "dydx", "sei", "equal")},
     {.key = {"validators", "N", "100", SECTION_WORLD, PAIR_NETWORK, false,
@@ -105,7 +105,7 @@ static const struct entry table[] = {
              "phi of the charter: this part of the network must stay live (default 2/3)"},
      .kind = VALUE_FRACTION, FIELD(phi_num), .low = 2, .high = 3, .of = OF_CHARTER},
     {.key = {"block-time", "6s", "6s", SECTION_WORLD, PAIR_NONE, false,
-             "time between blocks (default 6s)"},
+             "time between blocks (default: from the node or the known chain, otherwise 6s)"},
      .kind = VALUE_DURATION, FIELD(block_time_ms), .low = 100, .high = 600000},
     {.key = {"empty-blocks", "600s|always", "600s", SECTION_WORLD, PAIR_NONE, false,
              "time between empty blocks (default always: at every block time)"},
@@ -334,7 +334,8 @@ static const struct entry table[] = {
              "draw (the agents), omniscient, chat or cosmovisor (default draw)"},
      .kind = VALUE_CHOICE, FIELD(strategy), .words = strategy_words},
     {.key = {"compare", NULL, NULL, SECTION_RUN, PAIR_STRATEGY, true,
-             "run every strategy on the same network with the same faults"},
+             "run every strategy on the same network with the same faults; the default for "
+             "restarts on an invented Cosmos network"},
      .kind = VALUE_BOOL, FIELD(compare)},
     {.key = {"open", "TIME", "10m", SECTION_RUN, PAIR_NONE, false,
              "agents can act from this time (default: from the first block)"},

@@ -93,8 +93,10 @@ void demo_usage(FILE *out)
         out);
     flags_usage(&flags, out);
     fputs(
-        "\nTimes are such as 500ms, 2s or 1m. Exit status 0: every node was upgraded, the floor "
-        "held, no\nvalidator in the set missed a block, and none is still paused; 3: something of "
-        "that is not so.\n",
+        "\nTimes are such as 500ms, 2s or 1m. Exit status 0: every line of the summary is ok; 3: one is\n"
+        "not; 1: a usage error, or the network did not run. The summary checks that every node was\n"
+        "upgraded and every turn has ended, the floor held, no validator in the set missed a block, each\n"
+        "pause had a permit, and no validator is still paused. With --upgrade or --emergency, the\n"
+        "summary has different checks.\n",
         out);
 }
