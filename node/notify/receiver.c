@@ -395,8 +395,9 @@ uint32_t receivers_read(struct receivers *receivers, const struct settings *sett
 {
     struct fault fault, why;
     uint32_t count = 0;
-    *receivers = (struct receivers){.urgent = 1u << MESSAGE_TEST,
-                                    .by_level = !settings_given(settings, SETTING_NOTIFY_URGENT)};
+    *receivers =
+        (struct receivers){.urgent = 1u << MESSAGE_TEST,
+                           .by_level = settings_is_default(settings, SETTING_NOTIFY_URGENT)};
     for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++) {
         if (!settings_given(settings, sources[type].setting))
             continue;
@@ -443,9 +444,8 @@ int64_t receivers_get_quiet_delay_ms(const struct receivers *receivers,
 {
     int64_t from = receivers->quiet_from_min, to = receivers->quiet_to_min;
     int64_t minute = now_ms / MINUTE_MS % DAY_MIN;
-    bool urgent = receivers->by_level && !message->over && message->kind != MESSAGE_TEST
-                      ? message->level >= MESSAGE_ERROR
-                      : receivers->urgent >> message->kind & 1;
+    bool urgent = receivers->urgent >> message->kind & 1 ||
+                  (receivers->by_level && !message->over && message->level >= MESSAGE_ERROR);
     if (from == to || urgent)
         return 0;
     bool quiet = from < to ? minute >= from && minute < to : minute >= from || minute < to;

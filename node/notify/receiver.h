@@ -30,7 +30,7 @@ struct receivers {
     uint32_t routes[MESSAGE_KIND_COUNT];       /* a bit for each type of receiver */
     int32_t quiet_from_min, quiet_to_min;      /* minutes of the day; equal: no quiet hours */
     uint32_t urgent;                           /* a bit for each kind */
-    bool by_level;                             /* beginnings are urgent by their level instead */
+    bool by_level;                             /* errors of any kind are urgent too */
     char trouble[FAULT_MAX];                   /* the first thing that is wrong; "" for nothing */
 };
 

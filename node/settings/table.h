@@ -366,7 +366,7 @@ IS_TEXT(NOTIFY_QUIET, "notify", "quiet", "notify-quiet", NULL, 1, 40, "FROM-TO",
         "hours in UTC, such as 22:00-07:00, in which only urgent alerts are sent; the others wait")
 IS_TEXT(NOTIFY_URGENT, "notify", "urgent", "notify-urgent",
         "failed away halted digest node signing network", 1, 200, "KINDS",
-        "which alerts are urgent; default all errors, and the ends of these kinds")
+        "the kinds of alert that are urgent; unless this is set, all errors are urgent too")
 IS_PATH(NOTIFY_CA_FILE, "notify", "ca_file", "notify-ca-file", NULL, "FILE",
         "certificates to trust for the receivers of alerts, instead of the system's")
 

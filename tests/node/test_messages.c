@@ -125,9 +125,24 @@ static void quiet_hours_delay_only_non_urgent_messages(void **state)
         struct receivers by_level = receivers;
         by_level.by_level = true;
         assert_int_equal(receivers_get_quiet_delay_ms(&by_level, &vote, now_ms), 0);
-        assert_int_equal(receivers_get_quiet_delay_ms(&by_level, &away, now_ms),
-                         cases[i].left * MINUTE);
+        assert_int_equal(receivers_get_quiet_delay_ms(&by_level, &away, now_ms), 0);
     }
+}
+
+static void errors_are_urgent_by_default(void **state)
+{
+    (void)state;
+    const struct message error = {.kind = MESSAGE_VOTE, .level = MESSAGE_ERROR};
+    struct settings *settings = settings_create();
+    struct receivers receivers;
+    struct fault fault;
+    assert_true(settings_read_flag(settings, SETTING_NOTIFY_QUIET, "00:00-23:00", &fault));
+    (void)receivers_read(&receivers, settings);
+    assert_int_equal(receivers_get_quiet_delay_ms(&receivers, &error, 0), 0);
+    assert_true(settings_read_flag(settings, SETTING_NOTIFY_URGENT, "away", &fault));
+    (void)receivers_read(&receivers, settings);
+    assert_int_equal(receivers_get_quiet_delay_ms(&receivers, &error, 0), 23 * 60 * MINUTE);
+    settings_destroy(&settings);
 }
 
 /* --- the file --- */
@@ -237,6 +252,7 @@ int main(void)
         cmocka_unit_test(nobody_is_mentioned),
         cmocka_unit_test(retry_delay_doubles_up_to_limit),
         cmocka_unit_test(quiet_hours_delay_only_non_urgent_messages),
+        cmocka_unit_test(errors_are_urgent_by_default),
         cmocka_unit_test(file_survives_write_and_read),
         cmocka_unit_test(file_with_unknown_fields_is_read),
         cmocka_unit_test(damaged_file_is_replaced_by_empty_state),
