@@ -126,6 +126,26 @@ static enum result judge_upgrade(const json_t *upgrade)
     return strcmp(in_text(upgrade, "program"), "ready") == 0 ? RESULT_OK : RESULT_UNKNOWN;
 }
 
+/* Says whose key the node has, and what the agent's watch of that key cannot do. */
+static void describe_key(struct host_check *check, const struct settings *settings,
+                         const json_t *status)
+{
+    const char *home = place_home(settings), *address = in_text(status, "address");
+    if (json_is_false(json_object_get(status, "validator")))
+        add_finding(check, TOPIC_KEY, RESULT_OK, "this node is not a validator");
+    else if (*address && home && place_signs_remotely(home))
+        add_finding(check, TOPIC_KEY, RESULT_OK,
+                    "that of validator %.8s; a remote signer holds it, and the agent does not "
+                    "watch whether it signs elsewhere",
+                    address);
+    else if (*address)
+        add_finding(check, TOPIC_KEY, RESULT_OK,
+                    "that of validator %.8s; it is not seen to sign elsewhere. That watch is a "
+                    "last net, not a fence: start a spare only after this host is powered off, or "
+                    "use a remote signer",
+                    address);
+}
+
 /* Returns the agent's status, or NULL if it does not answer. */
 static json_t *check_agent(struct host_check *check, const struct settings *settings)
 {
@@ -151,15 +171,7 @@ static json_t *check_agent(struct host_check *check, const struct settings *sett
                     in_text(status, "proposals_trouble"));
     else if (json_object_get(status, "head"))
         add_finding(check, TOPIC_UPGRADE, RESULT_OK, "no upgrade is scheduled");
-    if (json_is_false(json_object_get(status, "validator")))
-        add_finding(check, TOPIC_KEY, RESULT_OK, "this node is not a validator");
-    else if (*in_text(status, "address"))
-        add_finding(
-            check, TOPIC_KEY, RESULT_OK,
-            "that of validator %.8s; it is not seen to sign elsewhere. That watch is a last "
-            "net, not a fence: start a spare only after this host is powered off, or use a "
-            "remote signer",
-            in_text(status, "address"));
+    describe_key(check, settings, status);
     return status;
 }
 

@@ -78,6 +78,16 @@ def test_a_running_agent():
         assert "hooks.pre_stop" in [line["text"] for line in report["log"]]
 
 
+def test_the_key_of_a_remote_signer_is_not_said_to_be_watched():
+    with World("cosmos") as world:
+        net = world.devnet("cosmos", 7)
+        world.ready(0, world.in_its_hands(0))
+        assert "not a fence" in " ".join(world.run(0, "stagger check").stdout.split())
+        config = net.home_of(0) / "config/config.toml"
+        config.write_text('priv_validator_laddr = "tcp://127.0.0.1:26659"\n' + re.sub(r"(?m)^priv_validator_laddr.*", "", config.read_text()))
+        assert "a remote signer holds it" in " ".join(world.run(0, "stagger check").stdout.split())
+
+
 @pytest.mark.parametrize("words", [["reboot", "--no"], ["pause", "--reason", "x"]])
 def test_a_new_option_takes_no_prefix_from_an_earlier_one(tmp_path, words):
     done = subprocess.run([STAGGER, *words, "--d", tmp_path], capture_output=True, text=True, check=False)
