@@ -593,7 +593,9 @@ void rollback_sync_step(const struct rollback *rollback, enum coord_step_kind st
     if (!home || (step != STEP_REINIT && step != STEP_RESTORE))
         return;
     snprintf(config, sizeof config, "%s/config", home);
+    enum setting reinit = rollback->driver->reinit;
     bool has_run_commands = rollback->driver->runs_commands ||
+                            (reinit != 0 && settings_given(rollback->config->settings, reinit)) ||
                             is_hook_set(rollback, runtime_step_hooks[step].pre) ||
                             is_hook_set(rollback, runtime_step_hooks[step].post);
     bool good = has_run_commands
