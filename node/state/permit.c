@@ -206,9 +206,10 @@ struct agent_reason permit_check_duration(const struct agent *agent, int64_t exp
                              wanted, format_rounded_duration(left_ms, left),
                              format_rounded_duration(left_ms / 2, half));
     if (expected_ms > OPEN_TURN_MS)
-        return reason_format("too-long", true,
-                             "the work takes %s, and others expect a node back within %s: split "
-                             "the work, or choose a quiet moment for `stagger pause --force`",
-                             wanted, format_rounded_duration(OPEN_TURN_MS, half));
+        return reason_format(
+            "too-long", true,
+            "the work takes %s, and others expect a node back within %s: split "
+            "the work, or choose a quiet moment for `stagger pause --force --reason TEXT`",
+            wanted, format_rounded_duration(OPEN_TURN_MS, half));
     return check_upgrade_window(agent, expected_ms);
 }

@@ -19,7 +19,7 @@ SETTINGS_HEAD = """# All settings
 The agent's settings are in `/etc/stagger/agent.conf`. The setting `limits.hours` is the key `hours` in the section `[limits]`. After a change, run
 `sudo stagger check` and restart the agent; the node keeps running. [COMMANDS.md](COMMANDS.md#settings) explains how the file is written.
 
-Each setting is also an option of `stagger setup` and `stagger run`. The text after the last colon says which values it takes, and its default.
+Each setting is also an option of `stagger setup` and `stagger run`. Each row ends with the values that the setting takes, and its default.
 """
 OPTIONS_HEAD = """# All commands and options
 
