@@ -125,6 +125,7 @@ class OnTrial(unittest.TestCase):
         poll(lambda: agent.log().count("ended with status 2") >= 3, "the node crashes at each start")
         self.assertEqual(agent.command("reboot", "--to", "patch", "--wait")[0], 0)
         self.assertEqual(agent.status()["trial"]["previous"], "genesis")
+        net.next_blocks(10)  # the agent judges the node's health once a second, and with these blocks a turn can come sooner
         agent.command("reboot", "--to", bad)
         agent.says("restoring the previous version")
         status = agent.until(lambda status: status["runtime"]["installed"] != bad, "a version has returned")
