@@ -7,9 +7,10 @@
 
 #include "coord/source.h"
 
-#define PRECOMMIT 3     /* the step of a commit's votes in a signing state */
-#define FRESH_MS 1500   /* a round that ended so lately need not be repeated for a start */
-#define NOTE_BLOCKS 512 /* that are searched for the previous agent's note */
+#define PRECOMMIT 3        /* the step of a commit's votes in a signing state */
+#define FRESH_MS 1500      /* a round that ended so lately need not be repeated for a start */
+#define NOTE_BLOCKS 512    /* that are searched for the previous agent's note */
+#define SAME_HEIGHT_MS 200 /* between two rounds of an own node whose height has not changed */
 #define SOURCES_MAX (RPC_ENDPOINTS_MAX + SETTINGS_LIST_MAX)
 
 enum source_kind { SOURCE_OWN, SOURCE_OTHER, SOURCE_MEMBER };
@@ -392,12 +393,15 @@ void key_scan_ask(struct key_scan *scan, const struct key_scan_wish *wish)
 {
     struct source *own = scan->sources;
     struct instant own_time = wish->own_height > 0 ? wish->own_time : scan->wish.own_time;
+    /* A vote in the own node's commit makes the owner read its status, and ask again. A node whose status and commits keep differing
+     * would be asked without a pause. */
+    int64_t own_interval_ms = wish->own_height == scan->wish.own_height ? SAME_HEIGHT_MS : 0;
     scan->wish = *wish;
     scan->wish.own_time = own_time;
     for (uint32_t i = 1; i < scan->count; i++)
         begin_round_if_due(&scan->sources[i], wish->interval_ms);
     if (wish->own_height > wish->above && wish->own_height != own->seen.head)
-        begin_round_if_due(own, 0);
+        begin_round_if_due(own, own_interval_ms);
 }
 
 /* Returns whether the chain of a witness has had a new block lately. A block's time is that of the previous block's votes, and serves until

@@ -329,7 +329,10 @@ class Warnings(Case):
             agent = self.agent(settings={"chain.node": node.here})
             agent.start().runs()
             node.changes["status"] = lambda params, answer: still.setdefault("answer", answer)
+            commits, began = [], time.monotonic()
+            node.changes["commit"] = lambda _params, answer: commits.append(answer) or answer
             self.warns(agent, "no new blocks after", "chain.others")
+            self.assertLess(len(commits), 20 * (time.monotonic() - began + 1), "its commits move on, and are not asked for without a pause")
             del node.changes["status"]
             self.no_warning(agent, "the chain makes no new blocks")
 
