@@ -2,7 +2,7 @@
 
     GOSSIP_NODE=build/dev/tests/gossip_node python3 -m tests.agent.test_gossip_net [TEST...]
 
-Limits of time are those of the issue; what they are measured at with 100 processes is in tests/bench/README.md.
+tests/bench/README.md has the limits of time, and the figures with 100 processes.
 """
 import os
 import re
