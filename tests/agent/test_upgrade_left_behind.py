@@ -62,7 +62,7 @@ class Left(alone.Upgraded):
 
     def test_returns_after_a_fork(self) -> None:
         """The validator returns although no block of the new chain shows its pause."""
-        self.schedule("--new-chain-id", "next-1", voters=self.agents[1:])
+        self.schedule("--new-chain-id", "next-1", voters=self.agents[1:], ahead_s=alone.AHEAD_S)
         self.wait_on("next-1", 1)
         self.wait_signing()
         history = self.history()
