@@ -62,7 +62,7 @@ class OpenSim(unittest.TestCase):
         self.assertEqual(shouted.stdout, run_simulator("--network", "dydx", *words).stdout)
 
     def test_words(self):
-        self.assertIn("celestia", run_simulator("--help --all").stdout)
+        self.assertIn("celestia", run_simulator("--help", "--all").stdout)
         for words, said in ((("--network", "hb"), "--network: 'hb' is not accepted; expected hub or osmosis"),
                             (("--lost", "60"), "--lost: with 60 of 180 lost"),
                             (("--min-validators", "3"), "--min-validators: a Cosmos chain")):
