@@ -64,7 +64,7 @@ static int on_time(zloop_t *loop, zmq_pollitem_t *item, void *argument)
     uint64_t times;
     (void)loop;
     if (read(item->fd, &times, sizeof times) != (ssize_t)sizeof times)
-        return 0; /* it was set anew in this very round of the loop */
+        return 0; /* it was set again in this very round of the loop */
     struct wake *wake = timer->waiting;
     timer->waiting = wake->next;
     timer->armed_ns = NEVER;
