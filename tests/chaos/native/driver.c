@@ -26,6 +26,7 @@
 #define YIELDS_BEFORE_SLEEP 20
 #define TURNS_MAX 1000000 /* at one instant; threads that need more keep each other busy for ever */
 #define NAP_NS (NS_PER_MS / 2)
+#define SLICE_NS (NS_PER_MS / 10) /* the shortest that Linux allows */
 
 struct thread {
     int id, stat_file, wchan_file;
@@ -66,6 +67,24 @@ static void move_clock(int64_t to_ns)
     shared->step_count++;
 }
 
+/* Gives this process, and all that it starts, short slices of the processor. On new kernels a
+ * yield can cost the rest of the slice, and the driver yields at each step of each thread. With
+ * the usual slice, a story next to other work takes up to 40 times as long. */
+static void shorten_slices(void)
+{
+    struct {
+        uint32_t size, policy;
+        uint64_t flags;
+        int32_t nice;
+        uint32_t priority;
+        uint64_t slice_ns, deadline_ns, period_ns;
+    } attributes = {.size = sizeof attributes,
+                    .policy = SCHED_OTHER,
+                    .nice = getpriority(PRIO_PROCESS, 0),
+                    .slice_ns = SLICE_NS};
+    (void)syscall(SYS_sched_setattr, 0, &attributes, 0);
+}
+
 /* Returns 0, or -1 with errno. If a thread keeps running for real_patience_ns, the clock moves without it, which counts as lag. */
 int driver_open(int64_t now_ns, int64_t real_patience_ns, int64_t grid_ns, int devnet_slowness)
 {
@@ -78,6 +97,7 @@ int driver_open(int64_t now_ns, int64_t real_patience_ns, int64_t grid_ns, int d
     stamp_file = open(CLOCK_FILE ".stamp", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (shared == MAP_FAILED || loadavg_file < 0 || stamp_file < 0)
         return -1;
+    shorten_slices();
     patience_ns = real_patience_ns;
     shared->grid_ns = grid_ns;
     shared->devnet_slowness = devnet_slowness;
