@@ -190,6 +190,9 @@ endfunction()
 # For tests that let the devnet choose its ports, and give them back between a stop and a start.
 set(devnet_ports RESOURCE_LOCK devnet_ports)
 
+# For tests that play stories of the chaos test on all processors.
+set(stories RESOURCE_LOCK stories PROCESSORS 2 COST 400)
+
 # The searches, which mutations/ builds once more with broken variants.
 set(upgrade_worlds coord/test_upgrade_worlds.c coord/upgrade_scenes.c coord/upgrade_search.c coord/upgrade_world.c
     model/search_table.c)

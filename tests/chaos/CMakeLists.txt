@@ -17,13 +17,11 @@ stagger_pytest(test_chaos_judge unit 120 test_judge.py)
 stagger_script(chaos_few run 600)
 stagger_script(chaos_twice run 600)
 
-# These run alone. Next to other work, each thread of a story waits for the processor at each step, and a story takes 40 times as long.
-stagger_script(chaos_network long 900 PROPERTIES RUN_SERIAL ON)
-stagger_script(chaos_mended long 1800 PROPERTIES RUN_SERIAL ON)
-stagger_script(chaos_mishaps long 1800 PROPERTIES RUN_SERIAL ON)
-stagger_script(chaos_dry_runs long 1800 PROPERTIES RUN_SERIAL ON)
-stagger_script(chaos_kills long 1800 PROPERTIES RUN_SERIAL ON)
-stagger_script(chaos_as_released long 1800 PROPERTIES RUN_SERIAL ON)
+# Each of these keeps all processors busy, so they run one after the other, next to the tests that wait.
+foreach(name IN ITEMS network mended mishaps dry_runs kills as_released)
+    stagger_script(chaos_${name} long 1800 PROPERTIES ${stories})
+endforeach()
 
+stagger_script(chaos_mended_all sweep 3600)
 stagger_script(chaos_calm sweep 900)
 stagger_script(chaos_released sweep 1800)

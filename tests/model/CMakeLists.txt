@@ -20,6 +20,6 @@ if(STAGGER_LINTS) # once is enough, so in the builds with lints
     stagger_fast_executable(search "${search_sources}" stagger_coord)
     add_dependencies(first search)
     stagger_command(test_search model 300 search --quick --drains 100)
-    stagger_command(test_search_all long 1800 search)
+    stagger_command(test_search_all sweep 1800 search)
     set_tests_properties(test_search PROPERTIES COST 20)
 endif()
