@@ -85,8 +85,8 @@ static const struct {
     [REASON_JAILED] = {"jailed", "this validator is jailed; only governance can help"},
     [REASON_TRUSTEES] =
         {"trustees",
-         "the trustees have disabled this validator, and only they can enable it: when they agree, "
-         "`stagger status` has the command to type"},
+         "the trustees have disabled this validator, so the agent leaves it out of the set: when they agree "
+         "that it returns, `stagger status` has the command to type"},
     [REASON_BY_HAND] =
         {"by-hand", "this validator was paused by hand and stays paused until `stagger unpause`"},
     [REASON_NO_PERMIT] =

@@ -115,6 +115,7 @@ add_library(stagger_node STATIC
     base/node_options.c
     base/packages.c
     base/prompt.c
+    base/quote.c
     base/readers.c
     base/reason.c
     base/record_file.c
@@ -207,6 +208,7 @@ add_library(stagger_node STATIC
     command/status.c
     command/status_check.c
     command/status_page.c
+    command/status_verdict.c
     command/turns.c
     command/tx.c
     command/tx_guard.c

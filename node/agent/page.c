@@ -12,6 +12,7 @@
 #include "node/feed/turns.h"
 #include "node/rollcall/rollcall.h"
 #include "node/status/concern.h"
+#include "node/status/standing.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/upgrade.h"
 #include "node/group/group.h"
@@ -44,17 +45,33 @@ static json_t *make_estimate_json(const struct status_estimate *estimate)
 }
 
 /* Returns the node's version, the work in progress on it, and whether it answers or is catching
- * up. */
+ * up. `down` means that its driver sees it down too. */
 static json_t *make_node_json(const struct agent *agent)
 {
     const struct feed_own *own = agent->feed ? agent_get_own_node(agent) : NULL;
     const struct runtime *runtime = agent->runtime;
-    return json_pack("{s:o*, s:o*, s:o*, s:o*, s:o*}", "reports",
+    bool is_down = runtime && runtime_health(runtime) == RUNTIME_DOWN && !(own && own->answers);
+    return json_pack("{s:b, s:o*, s:o*, s:o*, s:o*, s:o*}", "down", is_down, "reports",
                      make_text_or_null(sight_get_version(agent)), "version",
                      runtime ? make_text_or_null(runtime_installed(runtime)) : NULL, "work",
                      runtime ? make_text_or_null(agent->node.text) : NULL, "answers",
                      own ? json_boolean(own->answers) : NULL, "behind",
                      own ? json_boolean(own->ours && own->catching_up) : NULL);
+}
+
+json_t *agent_page_build_trial_json(const struct agent *agent)
+{
+    json_t *trial = agent_trial_json(agent), *value;
+    const char *key;
+    void *next;
+    if (json_is_null(trial))
+        return NULL;
+    json_object_foreach_safe(trial, next, key, value)
+    {
+        if (json_is_null(value))
+            (void)json_object_del(trial, key);
+    }
+    return trial;
 }
 
 /* Returns the page's "mine" object: this validator's status, position in the queue, signatures and
@@ -64,7 +81,7 @@ static json_t *make_own_validator_json(const struct agent *agent,
 {
     const struct status_estimate estimate = status_estimate_wait(agent, status);
     return json_pack(
-        "{s:o*, s:o*, s:o*, s:s, s:o*, s:o*, s:o*, s:b, s:o*, s:o*, s:s, s:o}", "follower",
+        "{s:o*, s:o*, s:o*, s:s, s:o*, s:o*, s:o*, s:b, s:o*, s:o*, s:s, s:o, s:o*}", "follower",
         agent_is_follower(agent) ? json_true() : NULL, "name",
         make_text_or_null(agent->self.moniker), "number",
         agent_is_ready(agent) && !agent_is_follower(agent) ? json_integer(agent->core.self) : NULL,
@@ -73,7 +90,8 @@ static json_t *make_own_validator_json(const struct agent *agent,
         make_estimate_json(&estimate), "place",
         status->place > 0 ? json_integer(status->place) : NULL, "permit", status->permit, "target",
         make_text_or_null(status->target), "reason", make_text_or_null(agent->turn.reason), "signs",
-        agent->page->signs, "node", make_node_json(agent));
+        agent->page->signs, "node", make_node_json(agent), "trial",
+        agent_page_build_trial_json(agent));
 }
 
 /* Returns the members of the node's group, or NULL if it has none. */
@@ -241,8 +259,8 @@ static json_t *make_network_json(struct agent *agent)
 /* Returns the whole state of the live page as a new JSON object. */
 static json_t *make_page_state(struct agent *agent)
 {
-    const struct validator_status status = status_compute(agent);
     struct concerns *all = concerns_collect(agent);
+    const struct validator_status status = status_compute_with_concerns(agent, all);
     json_t *state = make_network_json(agent);
     json_object_update_new(state, concerns_json(agent, all));
     free(all);

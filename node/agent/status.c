@@ -4,6 +4,7 @@
 
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
+#include "node/agent/page.h"
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
 #include "node/group/group.h"
@@ -12,6 +13,7 @@
 #include "node/guard/witness.h"
 #include "node/status/alarm.h"
 #include "node/status/concern.h"
+#include "node/status/standing.h"
 #include "node/chain/proposals.h"
 #include "node/upgrade/upgrade.h"
 #include "proto/base/bech32.h"
@@ -228,7 +230,7 @@ static void write_missing_proof(const struct agent *agent, char *text, size_t si
         snprintf(text, size, "the validator has to sign about as many blocks as before");
 }
 
-static json_t *trial_json(const struct agent *agent)
+json_t *agent_trial_json(const struct agent *agent)
 {
     const struct guard_trial *trial = &agent->guard.trial;
     const struct verdict_account *account = &trial->record.account;
@@ -337,19 +339,12 @@ static json_t *reboot_json(const struct agent *agent)
                          : "");
 }
 
-static void set_concerns(const struct agent *agent, const struct agent_reason *why, json_t *object)
-{
-    struct concerns *all = concerns_collect(agent);
-    json_object_update_new(object, concerns_json(agent, all));
-    json_object_set_new(object, "warnings", warnings_json(all, why));
-    free(all);
-}
-
 json_t *agent_status(const struct agent *agent)
 {
     static const char *const stages[] = {"connecting", "reading", "running", "stopping"};
     const struct agent_self *self = &agent->self;
-    const struct validator_status stand = status_compute(agent);
+    struct concerns *all = concerns_collect(agent);
+    const struct validator_status stand = status_compute_with_concerns(agent, all);
     json_t *object = json_pack(
         "{s:b, s:o, s:s, s:o, s:o, s:o, s:o?, s:o?}", "ok", 1, "time", agent_time_json(agent_now()),
         "stage", stages[agent->follow.stage], "waiting_for", json_some(agent->log.waiting_for),
@@ -369,11 +364,13 @@ json_t *agent_status(const struct agent *agent)
                                      "gossip", gossip_json(agent), "journal", journal_json(agent)));
     json_t *report = rollcall_get(agent->rollcall);
     json_set(object, "evidence", alarm_build_json(agent));
-    json_set(object, "trial", trial_json(agent));
+    json_set(object, "trial", agent_trial_json(agent));
     json_set(object, "proposals", proposals_list_json(agent_facts(agent)));
     json_set(object, "group", group_build_json(agent));
     json_set(object, ROLLCALL_KEY, report ? json_incref(report) : json_null());
-    set_concerns(agent, &stand.why, object);
+    json_object_update_new(object, concerns_json(agent, all));
+    json_set(object, "warnings", warnings_json(all, &stand.why));
+    free(all);
     proposals_add_json(agent_facts(agent)->proposals, object);
     return object;
 }

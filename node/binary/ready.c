@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "node/base/argv.h"
+#include "node/base/quote.h"
 #include "node/driver/binary_command.h"
 #include "node/base/errand.h"
 #include "node/base/version_env.h"
@@ -187,13 +188,15 @@ static void on_digest_computed(void *owner, bool ok, const char *text)
     struct ready *ready = owner;
     const char *digits = ready->line + strlen("sha256 ");
     ready->errand = NULL;
+    quote_shorten_program_paths(ready->line, ready->path);
+    quote_shorten_program_paths(ready->untried_reason, ready->path);
     if (ok && *ready->untried_reason)
         report_untried(ready, ready->untried_reason);
     else if (ok && strncmp(ready->line, "sha256 ", strlen("sha256 ")) == 0 &&
              hex_decode(digits, strlen(digits), ready->digest, HASH_SIZE))
         report_ready(ready);
     else if (strstr(ready->line, "does not run here"))
-        set_state(ready, READY_UNFIT, "%.150s %.300s", ready->path,
+        set_state(ready, READY_UNFIT, "%.150s %s", ready->path,
                   strstr(ready->line, "does not run here"));
     else
         set_state(ready, READY_UNFIT, "%.150s cannot be read: %.150s", ready->path,
@@ -211,16 +214,17 @@ static void on_version_command_ended(void *owner, bool ok, const char *text)
      * mounts. */
     bool proves_nothing = !ok && ready->is_confined && strcmp(text, "ended with status 125") != 0;
     ready->wanted = !ok && !proves_nothing;
-    snprintf(ready->version, sizeof ready->version, "%.99s", ready->line);
+    quote_shorten_program_paths(ready->line, ready->path);
     if (ready->is_confined)
-        stranger_disarm_text(ready->version);
+        stranger_disarm_text(ready->line);
+    snprintf(ready->version, sizeof ready->version, "%.99s", ready->line);
     (void)fault_set(&fault, "without the node's mounts, its command version %s%s%s", text,
-                    *ready->version ? "; it says: " : "", ready->version);
+                    *ready->line ? "; it says: " : "", ready->line);
     if (proves_nothing)
         report_untried(ready, fault.text);
     else if (!ok)
         set_state(ready, READY_UNFIT, "%.200s does not run here: its command version %s%s%s",
-                  ready->path, text, *ready->version ? "; it says: " : "", ready->version);
+                  ready->path, text, *ready->line ? "; it says: " : "", ready->line);
     else if (ready->config.driver_command)
         report_ready(ready);
     else if (!start_prepare_command(ready, NULL, on_digest_computed, &fault))

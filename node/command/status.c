@@ -18,6 +18,7 @@
 
 struct watch {
     bool terminal, begun;
+    void (*print_page)(FILE *out, const json_t *status);
     char news[NEWS_KEPT][SHOWN_MAX]; /* a ring */
     uint32_t count;
     char last[SHOWN_MAX];
@@ -46,7 +47,7 @@ static char *text_of(const struct watch *watch, const json_t *object)
     FILE *page = open_memstream(&text, &size);
     if (!page)
         return NULL;
-    status_page(page, object);
+    watch->print_page(page, object);
     uint32_t from = watch->count > NEWS_KEPT ? watch->count - NEWS_KEPT : 0;
     if (watch->count > 0)
         fputc('\n', page);
@@ -89,7 +90,7 @@ static void watch_more(void *owner, const json_t *object)
         fputs("\033[H\033[2J", stdout);
         draw_page(watch, object);
     } else if (!watch->begun)
-        status_page(stdout, object);
+        watch->print_page(stdout, object);
     else
         print_change(watch, object);
     watch->begun = true;
@@ -103,7 +104,7 @@ static void show_answer(void *owner, const json_t *object)
     if (watch->terminal)
         draw_page(watch, object);
     else
-        status_page(stdout, object);
+        watch->print_page(stdout, object);
 }
 
 /* --- for monitoring --- */
@@ -125,7 +126,7 @@ static int check(const struct command_call *call)
 /* --- the command --- */
 
 struct wishes {
-    bool json, watch, check;
+    bool json, watch, check, details;
 };
 
 static bool was_read; /* the command line */
@@ -143,7 +144,8 @@ static void others_print(const struct settings *settings)
 static int show(struct command_call *call)
 {
     const struct wishes *wishes = call->wishes;
-    struct watch watch = {.terminal = isatty(STDOUT_FILENO)};
+    struct watch watch = {.terminal = isatty(STDOUT_FILENO),
+                          .print_page = wishes->details ? status_page_print_details : status_page};
     const struct control_talk talk = {
         .command = call->command->name,
         .settings = call->settings,
@@ -174,6 +176,9 @@ static const struct command_option options[] = {
     {"check", NULL,
      "for monitoring: one line, and exit status 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN",
      .at = offsetof(struct wishes, check)},
+    {"details", NULL,
+     "also show the draw that decides about turns, and the connections to other agents",
+     .at = offsetof(struct wishes, details)},
     {0}};
 static const struct command_input input = {.options = options,
                                            .settings = control_settings,
@@ -181,7 +186,7 @@ static const struct command_input input = {.options = options,
                                            .rights = COMMAND_LOWERED};
 static const struct command command = {
     "status",
-    "Shows what is wrong and what to type, what the agent is doing and why, whose turn it is, who "
+    "Shows a verdict, what is wrong and what to type, what the agent is doing and why, who "
     "is\ndown, and when this validator's turn or return is expected. A terminal shows what fits, "
     "most\nurgent first; a pipe or file gets everything.",
     show, .input = &input, .only_asks = true};

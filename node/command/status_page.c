@@ -2,21 +2,25 @@
 #include "node/command/status_page.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "node/command/control.h"
 #include "node/command/rollcall_print.h"
+#include "node/command/status_verdict.h"
 #include "node/feed/turns.h"
 #include "node/rollcall/rollcall.h"
 
-#define LINE_MAX_BYTES 1024
+#define LINE_MAX_BYTES 2048
 #define LABEL_COLUMNS 11
 #define NAMED_MAX 12  /* validators of a list that are named; the others are counted */
 #define ROWS_MAX 3    /* terminal rows that a line can take */
 #define ROWS_FIRST 10 /* the same for the first lines, which must be whole */
-#define LINES_FIRST 6
+#define LINES_FIRST 7
+#define MOMENT_MAX 32
+#define DAY_CHARS 10 /* "2026-11-21" */
 
 /* Prints a formatted line after a label in a column of fixed width. */
 __attribute__((format(printf, 3, 4))) static void print_labeled_line(FILE *out, const char *label,
@@ -47,8 +51,29 @@ static const char *get_validator_name(const json_t *validator, char text[16])
 
 const char *status_page_format_clock(const char *time, char text[16])
 {
-    snprintf(text, 16, "%.8s", strlen(time) > 19 ? time + 11 : "");
+    bool is_known = strlen(time) > 19;
+    snprintf(text, 16, "%.8s%s", is_known ? time + 11 : "", is_known ? " UTC" : "");
     return text;
+}
+
+/* Writes the time of day of a timestamp, after its date unless that is the day of the status. */
+static const char *format_moment(const json_t *status_json, const char *time, char text[MOMENT_MAX])
+{
+    char clock[16];
+    bool is_today = !*time || strncmp(time, in_text(status_json, "time"), DAY_CHARS) == 0;
+    snprintf(text, MOMENT_MAX, "%.10s%s%s", is_today ? "" : time, is_today ? "" : " ",
+             status_page_format_clock(time, clock));
+    return text;
+}
+
+/* Returns the plain words for a value of the JSON, from pairs of value and words that end with NULL.
+ * A value that is not among them stays as it is. */
+static const char *translate_value(const char *value, const char *const *pairs)
+{
+    for (; *pairs; pairs += 2)
+        if (strcmp(value, pairs[0]) == 0)
+            return pairs[1];
+    return value;
 }
 
 /* Returns whether the status gives `code` as the reason for the agent's state. */
@@ -70,18 +95,36 @@ static bool is_follower(const json_t *status_json)
     return json_is_false(json_object_get(status_json, "validator"));
 }
 
+/* Returns whether the node is known not to run or not to answer. */
+static bool is_node_down(const json_t *status_json)
+{
+    const json_t *node = json_object_get(status_json, "node");
+    return *in_text(node, "down") || json_is_false(json_object_get(node, "answers")) ||
+           strcmp(in_text(json_object_get(status_json, "runtime"), "health"), "down") == 0;
+}
+
 /* --- current and past problems --- */
+
+static void print_verdict(FILE *out, const json_t *status_json)
+{
+    char verdict[LINE_MAX_BYTES];
+    status_verdict_write(status_json, verdict, sizeof verdict);
+    print_labeled_line(out, "verdict", "%s", verdict);
+}
 
 /* Prints one problem with its level and start time, and the command that fixes it if it is the
  * `first`. One of level info, an expected event, is printed as a note without either. */
-static void print_concern(FILE *out, const json_t *concern, bool first)
+static void print_concern(FILE *out, const json_t *status_json, const json_t *concern, bool first)
 {
     const char *level = in_text(concern, "level");
     bool planned = strcmp(level, "info") == 0;
-    char clock[16];
-    print_labeled_line(out, planned ? "note" : level, "%s%s%s",
-                       planned ? "" : status_page_format_clock(in_text(concern, "since"), clock),
-                       planned ? "" : " ", in_text(concern, "text"));
+    char since[MOMENT_MAX];
+    if (planned)
+        print_labeled_line(out, "note", "%s", in_text(concern, "text"));
+    else
+        print_labeled_line(out, level, "since %s: %s",
+                           format_moment(status_json, in_text(concern, "since"), since),
+                           in_text(concern, "text"));
     if (first && !planned)
         print_field_if_set(out, "to type", concern, "remedy");
 }
@@ -90,17 +133,17 @@ static void print_concerns(FILE *out, const json_t *status_json)
 {
     const json_t *list = json_object_get(status_json, "concerns");
     for (size_t i = 0; i < json_array_size(list); i++)
-        print_concern(out, json_array_get(list, i), i == 0);
+        print_concern(out, status_json, json_array_get(list, i), i == 0);
 }
 
 static void print_past_concerns(FILE *out, const json_t *status_json)
 {
     const json_t *past = json_object_get(status_json, "past");
-    char clock[16];
+    char moment[MOMENT_MAX];
     for (size_t i = 0; i < json_array_size(past); i++) {
         const json_t *ended = json_array_get(past, i);
         print_labeled_line(out, "over", "%s %s: %s",
-                           status_page_format_clock(in_text(ended, "ended"), clock),
+                           format_moment(status_json, in_text(ended, "ended"), moment),
                            in_text(ended, "headline"), in_text(ended, "text"));
     }
 }
@@ -124,6 +167,16 @@ static bool is_in_concerns(const json_t *status_json, const char *text)
     const json_t *list = json_object_get(status_json, "concerns");
     for (size_t i = 0; i < json_array_size(list); i++)
         if (has_all_clauses(in_text(json_array_get(list, i), "text"), text))
+            return true;
+    return false;
+}
+
+/* Returns whether a current problem is about this subject. */
+static bool has_concern_about(const json_t *status_json, const char *about)
+{
+    const json_t *list = json_object_get(status_json, "concerns");
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (strcmp(in_text(json_array_get(list, i), "about"), about) == 0)
             return true;
     return false;
 }
@@ -194,7 +247,7 @@ static void print_holds_and_failures(FILE *out, const json_t *status_json)
     if (!in_bool(status_json, "gave_up"))
         print_field_once(out, "failed", status_json, status_json, "failure");
     if (in_bool(status_json, "forced"))
-        print_labeled_line(out, "forced", "this turn was taken without a permit");
+        print_labeled_line(out, "forced", "the operator has forced this turn, without a wait");
     print_field_if_set(out, "journal", journal, "text");
     if (in_bool(journal, "gap"))
         print_labeled_line(out, "journal",
@@ -247,13 +300,16 @@ static void format_unneeded_permit(const json_t *v, char *text, size_t size)
 /* Writes the name of a validator that is down, why, since when, and whether that is planned. */
 static void format_down_validator(const json_t *v, char *text, size_t size)
 {
-    char address[16], clock[16], since[48] = "";
+    static const char *const reasons[] = {"silent", "not signing",    "going", "leaving the set",
+                                          "left",   "out of the set", NULL};
+    char address[16], clock[16], since[64] = "";
     if (json_is_integer(json_object_get(v, "since")))
         snprintf(since, sizeof since, " since block %" PRId64 "%s%s", in_number(v, "since"),
-                 *in_text(v, "since_time") ? " " : "",
+                 *in_text(v, "since_time") ? " at " : "",
                  status_page_format_clock(in_text(v, "since_time"), clock));
     snprintf(text, size, "%s%s %s%s%s", get_validator_name(v, address),
-             in_bool(v, "me") ? " (this validator)" : "", in_text(v, "why"), since,
+             in_bool(v, "me") ? " (this validator)" : "",
+             translate_value(in_text(v, "why"), reasons), since,
              in_bool(v, "turn") ? " on a turn" : "");
 }
 
@@ -274,6 +330,9 @@ static void print_draw(FILE *out, const json_t *d, bool wanted)
         in_number(d, "candidates"), in_number(d, "permit_count"),
         in_bool(d, "by_power") ? "; in voting power" : "",
         in_bool(d, "complete") ? "" : "; NOT COMPLETE: blocks are missing");
+    print_labeled_line(out, "",
+                       "the budget is how many more can go down now, the floor how many must stay "
+                       "live, and the reserve covers sudden failures");
     if (in_number(d, "permit_count") > 0)
         print_validator_list(out, "turn of", json_object_get(d, "permits"),
                              in_number(d, "permit_count"),
@@ -304,33 +363,53 @@ static void print_upgrade(FILE *out, const json_t *status_json)
     print_field_if_set(out, "doubt", upgrade, "doubt");
 }
 
-/* Prints the latest block, how many validators are live, which are down, and how many are permitted
- * to go down now. Prints nothing before the agent knows a block. */
+/* Prints the latest block, how many validators are live, and which are down. Prints nothing before
+ * the agent knows a block. */
 static void print_chain(FILE *out, const json_t *status_json)
 {
-    char clock[16], pace[64] = "none since";
+    char time[MOMENT_MAX], pace[64] = "none since";
+    /* The latest blocks still count this validator as live for a moment after its node has stopped. */
+    bool is_outdated = in_bool(status_json, "signing") && is_node_down(status_json);
     bool still = in_bool(status_json, "still"); /* no blocks, so later outages do not show */
     if (!json_is_integer(json_object_get(status_json, "head")))
         return;
     if (!still)
         snprintf(pace, sizeof pace, "a block every %.1f s",
                  (double)in_number(status_json, "block_ms") / 1000);
-    print_labeled_line(
-        out, "chain",
-        "block %" PRId64 " of %s, %s; %" PRId64 " of %" PRId64 " validators %s live%s",
-        in_number(status_json, "head"),
-        status_page_format_clock(in_text(status_json, "head_time"), clock), pace,
-        in_number(status_json, "live"), in_number(status_json, "members"), still ? "were" : "are",
-        in_bool(status_json, "in_set") || is_follower(status_json)
-            ? ""
-            : "; this validator is not in the set");
+    print_labeled_line(out, "chain",
+                       "block %" PRId64 " of %s, %s; %" PRId64 " of %" PRId64
+                       " validators %s live%s",
+                       in_number(status_json, "head"),
+                       format_moment(status_json, in_text(status_json, "head_time"), time), pace,
+                       in_number(status_json, "live"), in_number(status_json, "members"),
+                       still || is_outdated ? "were" : "are",
+                       in_bool(status_json, "in_set") || is_follower(status_json)
+                           ? ""
+                           : "; this validator is not in the set");
     bool has_roll_call = rollcall_is_counted(json_object_get(status_json, ROLLCALL_KEY));
-    if (!still || (in_number(status_json, "down_count") > 0 && !has_roll_call))
+    if (in_number(status_json, "down_count") > 0 ? !still || !has_roll_call
+                                                 : !still && !is_outdated)
         print_validator_list(out, "down", json_object_get(status_json, "down"),
                              in_number(status_json, "down_count"), format_down_validator);
+}
+
+/* Returns whether a request waits because of the draw, and not for a hold, an alert or the like. */
+static bool is_draw_the_reason(const json_t *status_json)
+{
+    static const char *const codes[] = {"beyond-budget", "next-draw", "in-line",
+                                        "others-away",   "too-few",   "too-heavy"};
+    for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
+        if (has_reason_code(status_json, codes[i]))
+            return is_turn_requested(status_json);
+    return false;
+}
+
+/* Prints how many validators can go down now, by the draw that this chain uses. */
+static void print_chain_draw(FILE *out, const json_t *status_json)
+{
     const json_t *open = json_object_get(status_json, "open_draw");
     char text[TURNS_OPEN_MAX];
-    if (is_follower(status_json))
+    if (is_follower(status_json) || !json_is_integer(json_object_get(status_json, "head")))
         return;
     if (json_is_object(open))
         print_labeled_line(out, "draw", "%s", turns_open_line(open, text));
@@ -342,29 +421,34 @@ static void print_chain(FILE *out, const json_t *status_json)
 /* --- this node and the other agents --- */
 
 /* Prints how the node is run, its health and version, the step in progress, and any trouble with
- * its RPC. */
+ * its RPC. A node that does not run has neither that trouble nor peers. */
 static void print_runtime(FILE *out, const json_t *status_json)
 {
+    static const char *const healths[] = {"starting", "not up yet", "unknown", "not known to be up",
+                                          NULL};
+    static const char *const steps[] = {"reinitialise", "install", NULL};
     const json_t *r = json_object_get(status_json, "runtime"),
                  *node = json_object_get(status_json, "node");
-    char percent[16] = "";
+    char percent[16] = "", retry[40] = "";
     bool by_hand = strcmp(in_text(r, "driver"), "none") == 0;
     if (by_hand)
         print_labeled_line(out, "node", "run by hand (no runtime.driver)%s",
                            in_bool(node, "answers") ? "; it answers" : "");
     else if (json_is_object(r))
         print_labeled_line(out, "node", "%s, %s%s%s%s%s", in_text(r, "driver"),
-                           in_text(r, "health"), *in_text(r, "installed") ? ", version " : "",
-                           in_text(r, "installed"), *in_text(r, "target") ? ", to install " : "",
-                           in_text(r, "target"));
+                           translate_value(in_text(r, "health"), healths),
+                           *in_text(r, "installed") ? ", version " : "", in_text(r, "installed"),
+                           *in_text(r, "target") ? ", to install " : "", in_text(r, "target"));
     if (json_is_integer(json_object_get(r, "percent")))
         snprintf(percent, sizeof percent, " %" PRId64 " %%", in_number(r, "percent"));
+    if (in_number(r, "attempts") > 0)
+        snprintf(retry, sizeof retry, ", try %" PRId64, in_number(r, "attempts") + 1);
     if (json_is_object(r) && strcmp(in_text(r, "step"), "none") != 0)
-        print_labeled_line(out, "step", "%s%s%s%s, attempt %" PRId64, in_text(r, "step"), percent,
-                           *in_text(r, "text") ? ": " : "", in_text(r, "text"),
-                           in_number(r, "attempts") + 1);
-    print_field_once(out, "rpc", status_json, node, "text");
-    if (json_is_integer(json_object_get(node, "peers")))
+        print_labeled_line(out, "step", "%s%s%s%s%s", translate_value(in_text(r, "step"), steps),
+                           percent, *in_text(r, "text") ? ": " : "", in_text(r, "text"), retry);
+    if (strcmp(in_text(r, "health"), "down") != 0)
+        print_field_once(out, "rpc", status_json, node, "text");
+    if (json_is_integer(json_object_get(node, "peers")) && !is_node_down(status_json))
         print_labeled_line(out, "peers", "%" PRId64, in_number(node, "peers"));
 }
 
@@ -376,7 +460,8 @@ static void print_trial(FILE *out, const json_t *trial)
     if (!json_is_object(trial))
         return;
     if (json_is_integer(json_object_get(trial, "budget")))
-        snprintf(budget, sizeof budget, "; %" PRId64 " blocks missed, of a budget of %" PRId64,
+        snprintf(budget, sizeof budget,
+                 "; it has missed %" PRId64 " of its budget of %" PRId64 " blocks",
                  in_number(trial, "missed"), in_number(trial, "budget"));
     print_labeled_line(out, "trial", "%s is on trial: %s%s%s",
                        *in_text(trial, "version") ? in_text(trial, "version") : "the new version",
@@ -417,6 +502,22 @@ static void print_group(FILE *out, const json_t *group, const char *why)
             "the new version cannot be told from the old one over RPC, so a rollback on another member can go unnoticed");
 }
 
+/* Returns whether gossip explains something: the agents wait for each other in a halt, their news
+ * keeps a turn from starting, or something is wrong with it. */
+static bool is_gossip_the_reason(const json_t *status_json)
+{
+    const json_t *g = json_object_get(status_json, "gossip");
+    const char *code = in_text(json_object_get(status_json, "why"), "code");
+    if (strcmp(in_text(g, "level"), "off") == 0)
+        return false;
+    return in_bool(json_object_get(status_json, "upgrade"), "stands") ||
+           strncmp(code, "peers-", strlen("peers-")) == 0 ||
+           has_concern_about(status_json, "gossip") ||
+           json_array_size(json_object_get(g, "equivocators")) > 0 ||
+           json_array_size(json_object_get(g, "other_charters")) > 0 ||
+           strcmp(in_text(g, "double"), "void") == 0;
+}
+
 /* Prints the state of the connections to other agents, and the validators whose messages or shared
  * settings conflict. */
 static void print_gossip(FILE *out, const json_t *g)
@@ -427,10 +528,10 @@ static void print_gossip(FILE *out, const json_t *g)
         print_labeled_line(out, "gossip", "off");
         return;
     }
-    print_labeled_line(
-        out, "gossip",
-        "%s: connected to %" PRId64 ", news from %" PRId64 " of %" PRId64 " validators",
-        in_text(g, "level"), in_number(g, "bound"), in_number(g, "heard"), in_number(g, "members"));
+    print_labeled_line(out, "gossip",
+                       "connections to other agents: %" PRId64 "; news from %" PRId64 " of %" PRId64
+                       " validators",
+                       in_number(g, "bound"), in_number(g, "heard"), in_number(g, "members"));
     if (json_array_size(void_ones) > 0)
         print_validator_list(out, "conflicting", void_ones, (int64_t)json_array_size(void_ones),
                              format_validator_name);
@@ -443,26 +544,39 @@ static void print_gossip(FILE *out, const json_t *g)
             "a second agent uses this agent's gossip key: stop it, then create a new key");
 }
 
-void status_page(FILE *out, const json_t *status)
+static void print_page(FILE *out, const json_t *status, bool wants_details)
 {
+    print_verdict(out, status);
     print_validator_state(out, status);
     print_holds_and_failures(out, status);
     print_upgrade(out, status);
     rollcall_print(out, "", json_object_get(status, ROLLCALL_KEY), NAMED_MAX);
     print_chain(out, status);
+    if (wants_details || is_draw_the_reason(status))
+        print_chain_draw(out, status);
     print_runtime(out, status);
     print_trial(out, json_object_get(status, "trial"));
     print_group(out, json_object_get(status, "group"),
                 in_text(json_object_get(status, "why"), "sentence"));
-    if (!is_follower(status))
+    if (!is_follower(status) && (wants_details || is_gossip_the_reason(status)))
         print_gossip(out, json_object_get(status, "gossip"));
     print_past_concerns(out, status);
+}
+
+void status_page(FILE *out, const json_t *status)
+{
+    print_page(out, status, false);
+}
+
+void status_page_print_details(FILE *out, const json_t *status)
+{
+    print_page(out, status, true);
 }
 
 /* --- fitting the text to a terminal --- */
 
 /* Prints `length` bytes of text, wrapped between words at `columns` and cut after `rows` rows.
- * Returns the number of rows printed. */
+ * Returns the number of rows. With `out` NULL it only counts them. */
 static int print_wrapped_line(FILE *out, const char *text, int length, int columns, int rows)
 {
     int shown = 0, row = 0;
@@ -474,7 +588,8 @@ static int print_wrapped_line(FILE *out, const char *text, int length, int colum
         if (part > room)
             for (part = room; part > room / 2 && text[shown + part] != ' ';)
                 part--;
-        fprintf(out, "%*s%.*s%s\n", indent, "", part, text + shown, cut ? " ..." : "");
+        if (out)
+            fprintf(out, "%*s%.*s%s\n", indent, "", part, text + shown, cut ? " ..." : "");
         shown += part;
         while (shown < length && text[shown] == ' ')
             shown++;
@@ -482,14 +597,27 @@ static int print_wrapped_line(FILE *out, const char *text, int length, int colum
     return row;
 }
 
-bool status_page_fit_terminal(FILE *out, const char *text, int columns, int rows)
+/* Returns how many rows the text takes if no line is cut. */
+static int count_rows(const char *text, int columns)
 {
-    for (int count = 0; *text && rows > 0; count++) {
-        int length = (int)strcspn(text, "\n"), most = count < LINES_FIRST ? ROWS_FIRST : ROWS_MAX;
-        rows -= print_wrapped_line(out, text, length, columns, rows < most ? rows : most);
+    int rows = 0;
+    while (*text) {
+        int length = (int)strcspn(text, "\n");
+        rows += print_wrapped_line(NULL, text, length, columns, INT_MAX);
         text += length + (text[length] == '\n');
     }
-    return *text == '\0';
+    return rows;
+}
+
+bool status_page_fit_terminal(FILE *out, const char *text, int columns, int rows)
+{
+    bool fits = count_rows(text, columns) <= rows;
+    for (int count = 0; *text && rows > 0; count++) {
+        int length = (int)strcspn(text, "\n"), most = count < LINES_FIRST ? ROWS_FIRST : ROWS_MAX;
+        rows -= print_wrapped_line(out, text, length, columns, fits || rows < most ? rows : most);
+        text += length + (text[length] == '\n');
+    }
+    return fits;
 }
 
 struct winsize status_page_measure_terminal(void)

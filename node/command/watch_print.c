@@ -145,9 +145,10 @@ void watch_print_lines(const json_t *rows, FILE *out)
         const char *url = in_text(row, "url"), *chain = in_text(row, "chain_id");
         const char *remedy = describe_remedy(row, LINE_BYTES, line);
         describe_upgrade(row, upgrade);
-        print_line(out, "%-8s %s%s%s: %s [%s; version %s; %s]", name_state(row),
+        print_line(out, "%-8s %s%s%s: %s [%s; version %s%s; %s]", name_state(row),
                    get_text_or(row, "moniker", url), *chain ? " on " : "", chain,
-                   describe_state(row), url, get_text_or(row, "version", "unknown"), upgrade);
+                   describe_state(row), url, get_text_or(row, "version", "unknown"),
+                   in_bool(row, "on_trial") ? ", on trial" : "", upgrade);
         if (*remedy)
             print_line(out, "%-8s %s", "", remedy);
     }
@@ -180,12 +181,25 @@ static uint32_t print_cut(FILE *out, const char *text, uint32_t columns)
     return is_cut ? width + 3 : width;
 }
 
-/* Prints an indented line below a row. */
-static void print_detail(FILE *out, const char *text, uint32_t columns)
+/* Prints harmless text below a row, indented. It wraps between words into at most `more` further
+ * lines, and is cut in the last. Returns how many further lines it took. */
+static uint32_t print_detail(FILE *out, const char *text, uint32_t columns, uint32_t more)
 {
+    const uint32_t room = columns - (uint32_t)strlen(INDENT);
+    char part[LINE_BYTES];
+    uint32_t taken = 0;
+    for (; taken < more && measure_columns(text) > room; taken++) {
+        (void)text_columns(text, room, part, sizeof part);
+        const char *blank = strrchr(part, ' ');
+        size_t length = blank ? (size_t)(blank - part) : strlen(part);
+        fprintf(out, INDENT "%.*s\n", (int)length, part);
+        text += strnlen(text, length);
+        text += strspn(text, " ");
+    }
     fputs(INDENT, out);
-    print_cut(out, text, columns - (uint32_t)strlen(INDENT));
+    print_cut(out, text, room);
     fputc('\n', out);
+    return taken;
 }
 
 static void fill_cells(const json_t *row, struct cells *cells)
@@ -203,6 +217,8 @@ static void fill_cells(const json_t *row, struct cells *cells)
         [READY] = upgrade ? name_readiness(row, words) : "-"};
     for (int c = 0; c < COLUMN_COUNT; c++)
         text_fit(cells->text[c], CELL_BYTES, "%s", texts[c]);
+    if (in_bool(row, "on_trial"))
+        text_fit(cells->text[VERSION], CELL_BYTES, "%s (trial)", texts[VERSION]);
     if (upgrade)
         describe_due_time(row, cells->text[WHEN]);
 }
@@ -217,9 +233,9 @@ static void widen_columns(const struct cells *cells, uint32_t widths[COLUMN_COUN
 /* Narrows the widest of the columns with names until the table fits, or all are at their least. */
 static void narrow_columns(uint32_t widths[COLUMN_COUNT], uint32_t columns)
 {
-    uint32_t total = GAP * (COLUMN_COUNT - 1);
-    for (int c = 0; c < COLUMN_COUNT; c++)
-        total += widths[c];
+    uint32_t total = widths[STATE];
+    for (int c = NODE; c < COLUMN_COUNT && widths[c] > 0; c++)
+        total += GAP + widths[c];
     for (; total > columns; total--) {
         int widest = NODE;
         for (int c = NODE; c <= UPGRADE; c++)
@@ -230,12 +246,13 @@ static void narrow_columns(uint32_t widths[COLUMN_COUNT], uint32_t columns)
     }
 }
 
-/* Prints a line of the table. Columns for which a very narrow terminal has no room are left out. */
+/* Prints a line of the table. Columns without a width, or for which a very narrow terminal has no
+ * room, are left out. */
 static void print_cells(FILE *out, const struct cells *cells, const uint32_t widths[COLUMN_COUNT],
                         uint32_t columns)
 {
     uint32_t start = 0, written = 0;
-    for (int c = 0; c < COLUMN_COUNT && start + widths[c] <= columns; c++) {
+    for (int c = 0; c < COLUMN_COUNT && widths[c] > 0 && start + widths[c] <= columns; c++) {
         fprintf(out, "%*s", (int)(start - written), "");
         written = start + print_cut(out, cells->text[c], widths[c]);
         start += widths[c] + GAP;
@@ -249,17 +266,18 @@ static const char *find_fitting_remedy(const json_t *row, uint32_t columns, char
     return describe_remedy(row, columns > strlen(INDENT) ? columns - strlen(INDENT) : 0, line);
 }
 
-/* Returns how many rows fit into `lines`, with the lines of their problems. */
-static size_t count_fitting_rows(const json_t *rows, uint32_t columns, uint32_t lines)
+/* Returns how many rows fit into `lines`, with one line for each problem, and takes theirs from it. */
+static size_t count_fitting_rows(const json_t *rows, uint32_t columns, uint32_t *lines)
 {
     char line[LINE_BYTES];
     size_t count = 0;
-    for (uint32_t used = 0; count < json_array_size(rows); count++) {
+    for (; count < json_array_size(rows); count++) {
         const json_t *row = json_array_get(rows, count);
-        used += get_level(row) > MESSAGE_INFO ? 2 : 1;
-        used += *find_fitting_remedy(row, columns, line) ? 1 : 0;
-        if (used > lines)
+        uint32_t needed = get_level(row) > MESSAGE_INFO ? 2 : 1;
+        needed += *find_fitting_remedy(row, columns, line) ? 1 : 0;
+        if (needed > *lines)
             break;
+        *lines -= needed;
     }
     return count;
 }
@@ -292,7 +310,9 @@ void watch_print_screen(const json_t *rows, uint32_t columns, uint32_t lines, FI
     static const struct cells headings = {
         {"STATE   ", "NODE", "CHAIN", "VERSION", "UPGRADE", "WHEN", "READY"}};
     const uint32_t other_lines = 3; /* two tallies and the headings */
-    size_t count = count_fitting_rows(rows, columns, lines - other_lines);
+    uint32_t spare_lines = lines - other_lines;
+    size_t count = count_fitting_rows(rows, columns, &spare_lines);
+    bool has_upgrade = false;
     uint32_t widths[COLUMN_COUNT] = {0};
     struct cells cells;
     char problem[LINE_BYTES], remedy[LINE_BYTES];
@@ -300,7 +320,10 @@ void watch_print_screen(const json_t *rows, uint32_t columns, uint32_t lines, FI
     for (size_t i = 0; i < count; i++) {
         fill_cells(json_array_get(rows, i), &cells);
         widen_columns(&cells, widths);
+        has_upgrade |= json_object_get(json_array_get(rows, i), "upgrade") != NULL;
     }
+    if (!has_upgrade)
+        widths[UPGRADE] = widths[WHEN] = widths[READY] = 0;
     narrow_columns(widths, columns);
     print_tally(out, json_array_size(rows) == 1 ? "agent" : "agents", rows, 0, columns);
     print_cells(out, &headings, widths, columns);
@@ -309,9 +332,11 @@ void watch_print_screen(const json_t *rows, uint32_t columns, uint32_t lines, FI
         fill_cells(row, &cells);
         print_cells(out, &cells, widths, columns);
         if (get_level(row) > MESSAGE_INFO)
-            print_detail(out, text_shown(describe_state(row), problem, sizeof problem), columns);
+            spare_lines -=
+                print_detail(out, text_shown(describe_state(row), problem, sizeof problem), columns,
+                             spare_lines);
         if (*find_fitting_remedy(row, columns, remedy))
-            print_detail(out, remedy, columns);
+            (void)print_detail(out, remedy, columns, 0);
     }
     if (count < json_array_size(rows))
         print_tally(out, "more, which `| less` shows", rows, count, columns);

@@ -117,6 +117,8 @@ json_t *watch_row_read_concerns(const json_t *answer)
     set_worst_concern(row, json_array_get(concerns, 0), json_array_size(concerns));
     if (rollcall_is_counted(json_object_get(answer, ROLLCALL_KEY)))
         json_set(row, ROLLCALL_KEY, rollcall_copy_sums(json_object_get(answer, ROLLCALL_KEY)));
+    if (json_is_object(json_object_get(answer, "trial")))
+        json_set(row, "on_trial", json_true());
     if (json_is_object(told))
         upgrade = copy_upgrade(told, in_bool(told, "ready"));
     if (upgrade)

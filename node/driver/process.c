@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "node/base/argv.h"
+#include "node/base/quote.h"
 #include "node/base/version_env.h"
 #include "node/base/wake.h"
 #include "node/backup/backup.h"
@@ -362,6 +363,7 @@ static void on_start_failed(struct process *process, const char *text)
 {
     char why[DAEMON_TEXT_MAX], told[RUNTIME_TEXT_MAX];
     daemon_last_words(process->daemon, text, why);
+    quote_shorten_program_paths(why, process->tree.name);
     snprintf(told, sizeof told, "%s %.60s right after its start%s", process->tree.name, text, why);
     process->wanted = false;
     wake_stop(process->wake);
@@ -374,6 +376,7 @@ static void on_ended(void *owner, const char *text)
     struct process *process = owner;
     char words[DAEMON_TEXT_MAX], why[RUNTIME_TEXT_MAX];
     daemon_last_words(process->daemon, text, words);
+    quote_shorten_program_paths(words, process->tree.name);
     snprintf(why, sizeof why, "%s %.100s%.460s", process->tree.name, text, words);
     if (process->doing == DOING_STOP) {
         process->ended_ms = zclock_mono();

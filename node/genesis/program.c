@@ -22,6 +22,7 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/quote.h"
 #include "node/base/sandbox_memory.h"
 #include "node/base/spawn.h"
 #include "node/base/version_env.h"
@@ -33,6 +34,7 @@
 #define LOG "run.log"
 #define ARGV_MAX 100
 #define LOG_MAX ((size_t)1 << 20)
+#define ERROR_LINE_MAX 1000 /* with the paths that are then shortened */
 #define ROOM_CHECK_MS 100
 #define CONFINED_RUNS_MAX 64
 #define QUERY_THREADS                                                                              \
@@ -254,14 +256,14 @@ bool program_wait_for_exit(pid_t pid, int ms, int *status)
 
 /* Copies the log's last line that starts with "Error" or "panic" into `message`, or else its first
  * line. */
-static void read_error_line(const char *log, char message[200])
+static void read_error_line(const char *log, char message[ERROR_LINE_MAX])
 {
     struct fault fault;
     char *text = text_read_file(log, LOG_MAX, &fault);
     message[0] = '\0';
     for (char *line = text ? strtok(text, "\r\n") : NULL; line; line = strtok(NULL, "\r\n"))
         if (strncmp(line, "Error", 5) == 0 || strncmp(line, "panic", 5) == 0 || !*message)
-            snprintf(message, 200, "%.199s", line);
+            text_fit(message, ERROR_LINE_MAX, "%s", line);
     free(text);
 }
 
@@ -283,9 +285,10 @@ bool program_run_logged(const char *const *argv, const char *home, const char *l
 static bool explain_failure(const char *const *argv, const char *log, bool ended,
                             struct fault *fault)
 {
-    char message[200];
+    char message[ERROR_LINE_MAX];
     read_error_line(log, message);
-    return fault_set(fault, "%.150s %s %s: %.150s", argv[0], argv[1],
+    quote_shorten_program_paths(message, argv[0]);
+    return fault_set(fault, "%.150s %s %s: %s", argv[0], argv[1],
                      ended ? "failed" : "did not finish in time", message);
 }
 

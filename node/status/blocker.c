@@ -88,10 +88,11 @@ static struct advice advise_trustees(const struct agent *agent)
     struct advice advice = {.remedy = SHELL_LINE("dcld", "tx", "validator", "enable-node", "--from",
                                                  "KEY", "--chain-id", agent->self.chain_id)};
     char line[SHELL_TEXT_MAX];
-    snprintf(advice.text, sizeof advice.text,
-             "the trustees have disabled this validator, and only they can enable it: when they "
-             "agree, `%s`",
-             shell_write_line(&advice.remedy, line));
+    snprintf(
+        advice.text, sizeof advice.text,
+        "the trustees have disabled this validator, so the agent leaves it out of the set: when "
+        "they agree that it returns, run `%s`",
+        shell_write_line(&advice.remedy, line));
     return advice;
 }
 

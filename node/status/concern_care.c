@@ -21,7 +21,11 @@ static struct concern *add_minor_concern(struct concerns *all, const char *about
 static void check_endpoints(const struct agent *agent, struct concerns *all)
 {
     const char *line;
-    enum chain_verdict verdict = chain_comparison(agent->chain)->witnesses[0].verdict;
+    const struct chain_witness *own = &chain_comparison(agent->chain)->witnesses[0];
+    enum chain_verdict verdict = own->verdict;
+    bool has_moved = verdict == CHAIN_FOREIGN && agent->self.known &&
+                     strcmp(own->status.chain_id, agent->self.chain_id) != 0 &&
+                     concern_has_node_error(all);
     bool outdated = (agent->feed || concern_has_error(all, MESSAGE_NODE)) &&
                     (verdict == CHAIN_SILENT || verdict == CHAIN_LAGS);
     uint32_t endpoint;
@@ -33,6 +37,8 @@ static void check_endpoints(const struct agent *agent, struct concerns *all)
         if (witness->verdict == CHAIN_FOREIGN &&
             (agent->follow.halted || halt_begins_chain(agent, witness->status.chain_id)))
             continue; /* it may be of the chain that the upgrade begins */
+        if (has_moved && strcmp(witness->status.chain_id, own->status.chain_id) == 0)
+            continue; /* the node's concern says what to do, which is not to remove it */
         if (endpoint > 0 || !outdated)
             concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, url, 0, "%s, %s, has a problem: %s",
                         url, endpoint > 0 ? "a node of chain.others" : "this validator's own node",

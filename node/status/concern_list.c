@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "node/base/table.h"
+#include "node/guard/guard.h"
 #include "node/status/concern.h"
 #include "node/status/status.h"
 #include "proto/base/shown.h"
@@ -74,6 +75,15 @@ const char *concern_format_duration(int64_t ms, char text[INPUT_DURATION_MAX])
     return text;
 }
 
+/* Returns whether the agent has stopped the node or is about to. Signatures in the latest blocks are
+ * then older than that, or a different node's. */
+static bool is_node_taken_down(const struct agent *agent)
+{
+    enum coord_state state = agent->core.memory.state;
+    return state == COORD_OFFLINE || state == COORD_SYNCING || agent->life.suspended ||
+           owner_is_restarting(&agent->owner) || guard_signs_elsewhere(agent);
+}
+
 void concerns_describe_status(const struct agent *agent, char *text, size_t size)
 {
     static const char *const sets[] = {[SET_UNKNOWN] = "",
@@ -86,6 +96,8 @@ void concerns_describe_status(const struct agent *agent, char *text, size_t size
         snprintf(text, size, "%s", status.sentence);
     else if (status.still && !said) /* who signed the last block signs none now */
         snprintf(text, size, "%s", status_describe_stillness(agent));
+    else if (status.set == SET_SIGNING && !said && is_node_taken_down(agent))
+        snprintf(text, size, "in the set; %s", status.sentence);
     else
         snprintf(text, size, "%s%s%s", said ? "" : sets[status.set], said ? "" : "; ",
                  status.sentence);

@@ -92,6 +92,43 @@ static void report_missed_fork(struct concerns *all)
         "a new node with the others' binary and genesis, their chain.id, and a new agent.dir");
 }
 
+/* Returns the chain id of a node that has left the chain which the agent knows and expects, without
+ * an upgrade of the agent's. Returns NULL if it has not. */
+static const char *find_new_chain(const struct agent *agent)
+{
+    const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
+    if (!all || all->count == 0 || all->witnesses[0].verdict != CHAIN_FOREIGN ||
+        !agent->self.known || (agent->feed && feed_own(agent->feed)->answers))
+        return NULL;
+    const char *id = all->witnesses[0].status.chain_id;
+    return strcmp(id, agent->self.chain_id) != 0 && !halt_begins_chain(agent, id) ? id : NULL;
+}
+
+/* Returns whether a node of chain.others answers for a chain other than `id`. */
+static bool has_others_elsewhere(const struct agent *agent, const char *id)
+{
+    const struct chain_comparison *all = chain_comparison(agent->chain);
+    for (uint32_t i = 1; i < all->count; i++)
+        if (all->witnesses[i].answered && strcmp(all->witnesses[i].status.chain_id, id) != 0)
+            return true;
+    return false;
+}
+
+/* Reports that the node is on the chain `id` now, with all that the agent needs to follow it there.
+ * There is no remedy to type, since only the operator knows whether that chain is the right one. */
+static void report_new_chain(const struct agent *agent, const char *id, struct concerns *all)
+{
+    bool has_setting = settings_text(agent->settings, SETTING_CHAIN_ID) != NULL;
+    concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", 0,
+                "its node is on chain %s, and this agent's chain was %s so far: if that is wrong, "
+                "correct chain.node; if the network has forked, %s%s%s%srestart the agent, and "
+                "then run `stagger forget`",
+                id, agent->self.chain_id, has_setting ? "set chain.id = " : "",
+                has_setting ? id : "", has_setting ? ", " : "",
+                has_others_elsewhere(agent, id) ? "list only nodes of that chain in chain.others, "
+                                                : "");
+}
+
 /* Reports that the node is at block `own` and does not catch up with `head`. It is critical if
  * it also signs nothing (`silent`), or if a follower takes no blocks at all. */
 static void report_node_lag(const struct agent *agent, uint64_t own, uint64_t head, bool silent,
@@ -364,7 +401,7 @@ void concerns_check_node(const struct agent *agent, struct concerns *all)
 {
     bool ours = !agent->life.suspended && !agent->follow.halted;
     bool is_away = agent->turn.started && !coord_between_turns(agent->core.memory.state);
-    const char *waits = find_agent_trouble(agent);
+    const char *waits = find_agent_trouble(agent), *new_chain = ours ? find_new_chain(agent) : NULL;
     struct advice advice;
     concern_mark_known(all, MESSAGE_NODE, is_node_known_healthy(agent));
     check_agent_disk(agent, all);
@@ -373,6 +410,8 @@ void concerns_check_node(const struct agent *agent, struct concerns *all)
         concerns_report_key_elsewhere(agent, all);
     else if (halt_has_network_left(agent))
         report_missed_fork(all);
+    else if (new_chain)
+        report_new_chain(agent, new_chain, all);
     else if (guard_awaits_signing_choice(agent))
         report_lowered_signing_state(agent, all);
     else if (has_logged_failure(agent))

@@ -347,12 +347,17 @@ static bool report_too_few_continuing(const struct agent *agent, const json_t *p
     return true;
 }
 
-/* Returns what a halt waits for that shows no trouble here, or NULL if it goes as planned. Without
- * the agents' reports, nothing is promised while the other validators' votes cannot be seen. */
-static const char *describe_wait_for_votes(const struct agent *agent,
-                                           const struct halt_summary *summary)
+/* Returns what holds up a halt that is no alarm yet, or NULL if it goes as planned. Without the
+ * agents' reports, nothing is promised while the other validators' votes cannot be seen. */
+static const char *describe_halt_delay(const struct agent *agent,
+                                       const struct halt_summary *summary)
 {
     const json_t *votes = rollcall_get(agent->rollcall);
+    const struct ladder_memory *m = summary->ladder ? &summary->ladder->memory : NULL;
+    if (m && m->ends > 0 && m->state == LADDER_BUILDING)
+        return "has failed to build its data on this host";
+    if (m && m->ends > 0 && m->state == LADDER_LAUNCHED)
+        return "has failed to start on this host";
     if (in_number(votes, "lacking") > 0)
         return "waits for more validators";
     return votes && !summary->ladder ? "is in progress" : NULL;
@@ -376,7 +381,7 @@ static void report_halt_progress(const struct agent *agent, const json_t *plan,
         list_awaited_validators(agent, plan, who, sizeof who);
     snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"), stops || is_long ? "!" : "");
     enum message_level level = MESSAGE_INFO;
-    const char *trouble = describe_wait_for_votes(agent, summary), *advice = *who ? "; call " : "";
+    const char *trouble = describe_halt_delay(agent, summary), *advice = *who ? "; call " : "";
     if (stops) {
         level = MESSAGE_CRITICAL;
         trouble = "is stuck";
@@ -488,7 +493,8 @@ static void report_upgrade_trial(const struct halt_summary *summary, const json_
                                  struct concerns *all)
 {
     char text[MESSAGE_TEXT_MAX];
-    if (summary->ladder->memory.state != LADDER_ENROLLED || !summary->attempt.new_program)
+    if (summary->ladder->memory.state != LADDER_ENROLLED || !summary->attempt.new_program ||
+        summary->is_past_return)
         return;
     const char *transactions = in_text(plan, "transactions");
     snprintf(text, sizeof text,

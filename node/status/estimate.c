@@ -132,6 +132,16 @@ static struct status_estimate estimate_turn_from_queue(const struct agent *agent
         room == 0 ? ", and one has to return first" : "", places.count, places.count - room);
 }
 
+/* Returns why no draw in sight gives this validator a turn. `code` is its present reason to wait. */
+static const char *explain_no_turn_in_sight(const char *code)
+{
+    if (strcmp(code, open_reason_code(OPEN_OTHERS_AWAY)) == 0 ||
+        strcmp(code, open_reason_code(OPEN_TOO_FEW)) == 0)
+        return "too much voting power is down";
+    return strcmp(code, "no-draw") == 0 ? "the first turns have not been drawn yet"
+                                        : "it is not known yet which draw will give it a turn";
+}
+
 /* Estimates the time until this validator's turn on an ordinary Cosmos SDK chain: until the first
  * draw that would give it a permit if the others stay as they are. */
 static struct status_estimate estimate_turn_in_open_draw(const struct agent *agent)
@@ -139,13 +149,14 @@ static struct status_estimate estimate_turn_in_open_draw(const struct agent *age
     struct boundaries *boundaries = agent->follow.boundaries;
     struct height head = view_head(agent_view(agent)), next = HEIGHT_NONE;
     struct boundary latest;
-    if (!permit_decide(agent, permit_get_requested_ms(agent)).why.code)
+    const char *code = permit_decide(agent, permit_get_requested_ms(agent)).why.code;
+    if (!code)
         return make_estimate("turn", 0, "this validator has a permit");
     if (boundaries && boundaries_latest(boundaries, &latest))
         next = boundaries_next(boundaries, boundary_member(&latest, agent->self.validator),
                                permit_has_no_recent_misses(agent));
     if (next.n <= head.n)
-        return make_estimate("turn", -1, "too much voting power is down, or it is not known yet");
+        return make_estimate("turn", -1, "%s", explain_no_turn_in_sight(code));
     return make_estimate("turn", (int64_t)(next.n - head.n) * agent_pace_ms(agent),
                          "by the queue at block %" PRIu64 ", if the others stay as they are",
                          next.n);
@@ -215,23 +226,23 @@ static struct status_estimate estimate_return_from_work(const struct agent *agen
     const struct coord_memory *m = &agent->core.memory;
     struct instant since = find_pause_time(agent);
     bool by_hand = m->errand == ERRAND_MAINTENANCE;
-    char expected[INPUT_DURATION_MAX];
+    char expected[INPUT_DURATION_MAX], began[48] = "it has begun";
     if (m->expected_ms == 0 || since.ms == INSTANT_NEVER.ms)
         return make_estimate("return", -1, "%s",
                              by_hand ? "no expected time was given for the maintenance"
                                      : "it is no longer known when this turn began");
     input_duration_text(m->expected_ms, expected);
+    if (m->pause.n > 0)
+        snprintf(began, sizeof began, "%s block %" PRIu64,
+                 settings_watches_only(agent->settings) ? "it began at" : "paused in", m->pause.n);
     int64_t left_ms =
         m->expected_ms + 2 * agent_pace_ms(agent) - instant_since(agent_chain_time(agent), since);
     if (left_ms < 0)
-        return make_estimate("return", -1,
-                             "paused in block %" PRIu64 " for the planned %s, which is over%s",
-                             m->pause.n, expected, by_hand ? "; `stagger unpause` ends it" : "");
+        return make_estimate("return", -1, "%s, for the planned %s, which is over%s", began,
+                             expected, by_hand ? "; `stagger unpause` ends it" : "");
     return make_estimate("return", left_ms + RETURN_BLOCKS * agent_pace_ms(agent),
-                         "paused in block %" PRIu64
-                         ", the work is planned to take %s, and %d blocks to "
-                         "return",
-                         m->pause.n, expected, RETURN_BLOCKS);
+                         "%s, the work is planned to take %s, and %d blocks to return", began,
+                         expected, RETURN_BLOCKS);
 }
 
 int64_t status_get_inactive_ms(const struct agent *agent)

@@ -7,7 +7,9 @@
 #include "node/group/group.h"
 #include "node/guard/guard.h"
 #include "node/rollcall/rollcall.h"
+#include "node/status/concern.h"
 #include "node/status/follower.h"
+#include "node/status/standing.h"
 #include "node/status/status.h"
 #include "node/state/permit.h"
 
@@ -23,6 +25,17 @@ static enum status_membership classify_membership(const struct agent *agent)
 
 /* --- the state in words --- */
 
+static const char signing_sentence[] = "in the set and signing";
+
+/* Returns whether the node is known to be down, which the latest blocks show only later. */
+static bool is_node_known_down(const struct agent *agent)
+{
+    struct advice unused;
+    return status_explain_node_down(agent, false, &unused) ||
+           (agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN &&
+            !status_node_answers(agent));
+}
+
 /* Returns the status sentence for a validator between turns. */
 static const char *describe_idle_state(const struct agent *agent,
                                        const struct validator_status *status)
@@ -36,7 +49,7 @@ static const char *describe_idle_state(const struct agent *agent,
     if (status->set == SET_SILENT)
         return "in the set, but not signing";
     if (status->set == SET_SIGNING)
-        return "in the set and signing";
+        return is_node_known_down(agent) ? "in the set, but its node is down" : signing_sentence;
     return agent->core.memory.state == COORD_DONE ? "the turn is over" : "no turn is in progress";
 }
 
@@ -157,6 +170,15 @@ struct validator_status status_compute(const struct agent *agent)
     status.sentence = describe_state(agent, &status);
     find_queue_position(agent, &status);
     status.why = status_find_blocker(agent, &status);
+    return status;
+}
+
+struct validator_status status_compute_with_concerns(const struct agent *agent,
+                                                     const struct concerns *all)
+{
+    struct validator_status status = status_compute(agent);
+    if (status.sentence == signing_sentence && concern_has_node_error(all))
+        status.sentence = "in the set, but its node has a problem";
     return status;
 }
 

@@ -15,6 +15,7 @@ struct halt_summary {
     const char *name;
     struct ladder_rung attempt;
     bool stops;               /* it makes no blocks, or no more */
+    bool is_past_return;      /* that has happened too late to abandon the attempt */
     struct shell_line remedy; /* for what it waits for */
     const struct roll *roll;
     const struct journal_voter *voters; /* the validators that `roll` counts */

@@ -141,6 +141,12 @@ static bool is_waiting_for_blocks(const struct ladder_wait *w)
     return w->question.ask == ROLL_STOPPED || w->question.ask == ROLL_SEEN;
 }
 
+/* Returns whether the attempt makes no blocks, and can no longer be abandoned. */
+static bool is_wait_past_return(const struct ladder_wait *w)
+{
+    return w->say.line == LINE_WAIT_BLOCKS || w->say.line == LINE_WAIT_PATCH;
+}
+
 /* Finds what the state machine waits for now. Returns false if it waits for nothing. */
 static bool find_wait(const struct halt *halt, struct ladder_wait *wait)
 {
@@ -298,6 +304,7 @@ struct halt_summary halt_summarize(const struct agent *agent)
         .name = halt->kept.name,
         .attempt = halt_get_attempt(halt),
         .stops = halt->core.memory.begun && waits && is_waiting_for_blocks(&wait),
+        .is_past_return = waits && is_wait_past_return(&wait),
         .roll = &halt->voters.roll,
         .voters = halt->voters.voters,
         .self = halt->voters.self,
@@ -382,6 +389,11 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
     else if (is_waiting_for_blocks(&wait))
         snprintf(text, size, "upgrade %.60s: %s%s%.200s", halt->kept.name, waiting,
                  *fell ? "; " : "", fell);
+    else if (m->state == LADDER_LAUNCHED && m->ends > 0)
+        snprintf(text, size,
+                 "upgrade %.60s, attempt %" PRIu32
+                 ": the node has exited without a block, and is started again%s%s",
+                 halt->kept.name, m->attempt, *fell ? ": " : "", fell);
     else
         snprintf(text, size, "upgrade %.60s, attempt %" PRIu32 ": %s%s%s%s", halt->kept.name,
                  m->attempt, describe_ladder_state(m->state), trial, *waiting ? "; " : "", waiting);

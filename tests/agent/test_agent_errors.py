@@ -680,7 +680,7 @@ class Trustees(Case):
         agent.start().runs()
         accounts[0].run(trustee(accounts[0], "Propose", accounts[3]))
         accounts[1].run(trustee(accounts[1], "Approve", accounts[3]))
-        self.explains(agent, "trustees", "the trustees have disabled this validator", "only they can enable it", "dcld tx validator enable-node")
+        self.explains(agent, "trustees", "the trustees have disabled this validator", "when they agree that it returns", "dcld tx validator enable-node")
         accounts[3].run(enable(accounts[3]))
         agent.until(lambda s: s["in_set"] and s["why"] is None, "it is in the set again")
         self.pauses(agent)

@@ -152,8 +152,11 @@ class Commands(unittest.TestCase):
 
     def test_status(self):
         done = self.good("status")
-        for part in ("validator ", "state ", "budget 2, floor 5", "7 of 7 validators are live", "down       nobody"):
+        for part in ("validator ", "state ", "7 of 7 validators are live", "down       nobody"):
             self.assertIn(part, done.out, done)
+        self.assertRegex(done.out, r"^verdict +OK: this validator is signing blocks\n")
+        self.assertNotRegex(done.out, "draw|gossip|epoch|budget|floor|permit")
+        self.assertRegex(self.good("status", "--details").out, r"\ndraw .*budget 2, floor 5(?s:.*)\ngossip ")
         status = self.place.status()
         self.assertEqual([status["ok"], status["errand"]], [True, "none"])
         self.assertIn(status["state"], ("IDLE", "DONE"))
@@ -422,7 +425,7 @@ class Commands(unittest.TestCase):
         back.stderr.close()
 
     def test_watch(self):
-        watch = self.place.background("status", "--watch")
+        watch = self.place.background("status", "--watch", "--details")
         while "gossip" not in watch.stdout.readline():
             pass
         self.good("hold")

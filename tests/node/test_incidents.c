@@ -18,6 +18,7 @@
 #include "node/agent/desk.h"
 #include "node/status/concern.h"
 #include "node/command/status_check.h"
+#include "node/upgrade/internal.h"
 #include "tests/node/incidents.h"
 
 static const struct night *const tables[] = {nights_of_validator, nights_of_network,
@@ -88,6 +89,25 @@ static void expect_page_matches_status(const struct night_outputs *outputs)
                     json_equal(json_object_get(outputs->page, keys[i]),
                                json_object_get(outputs->status, keys[i])),
                     "the page has another %s", keys[i]);
+}
+
+/* Expects that the text of `status` has no two phrases that exclude each other. */
+static void expect_no_contradiction(const struct night_outputs *outputs)
+{
+    static const char *const pairs[][2] = {
+        {"and signing", "CRITICAL: its node is down"},
+        {"and signing", "CRITICAL: its node hangs"},
+        {"and signing", "CRITICAL: its node does not answer"},
+        {"is signing blocks", "in the set, but"},
+        {"can no longer be abandoned", "can be rolled back"},
+        {"goes as planned", "fails on this host"},
+        {"goes as planned", "has exited"},
+        {"goes as planned", "v2 is stuck"},
+    };
+    for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++)
+        expect_that(outputs,
+                    !strstr(outputs->text, pairs[i][0]) || !strstr(outputs->text, pairs[i][1]),
+                    "\"%s\" is said next to \"%s\"", pairs[i][0], pairs[i][1]);
 }
 
 /* Expects that no output reports a concern. */
@@ -214,6 +234,7 @@ static void capture_outputs(const char *moment, struct night_outputs *outputs)
 {
     when = moment;
     night_read_outputs(outputs);
+    expect_no_contradiction(outputs);
     if (!name_filter)
         return;
     printf("--- %s, %s\n", incident->name, when);
@@ -412,6 +433,46 @@ static void a_plain_cancel_keeps_a_version_that_signs_without_rpc(void **state)
     night_end();
 }
 
+/* Sets up the fixture, and plays the beginning of the upgrade's incident with this name. Returns what
+ * the agent remembers of the upgrade. */
+static struct ladder_memory *begin_upgrade_incident(const char *name)
+{
+    const struct night *one = nights_of_upgrade;
+    while (one->name && strcmp(one->name, name) != 0)
+        one++;
+    assert_non_null(one->name);
+    night_begin();
+    one->before();
+    one->begins();
+    night_advance(MINUTE_MS);
+    return &night.agent->upgrade->halt.core.memory;
+}
+
+static void a_version_that_exits_does_not_go_as_planned(void **state)
+{
+    (void)state;
+    struct ladder_memory *upgrade = begin_upgrade_incident("a halt that goes well");
+    night_set_upgrade(LADDER_LAUNCHED, 0);
+    assert_status_says("goes as planned", "failed");
+    snprintf(night.agent->node.failure, sizeof night.agent->node.failure, "no such module");
+    for (upgrade->ends = 1; upgrade->ends <= 2; upgrade->ends++) {
+        assert_status_says("has failed to start on this host", "as planned");
+        assert_status_says("no such module", "is starting");
+    }
+    night_end();
+}
+
+static void an_attempt_that_cannot_be_abandoned_promises_no_rollback(void **state)
+{
+    (void)state;
+    struct ladder_memory *upgrade =
+        begin_upgrade_incident("the new version stops after its first blocks");
+    assert_status_says("can be rolled back", "can no longer be abandoned");
+    upgrade->seen = height_after(upgrade->seen, ladder_policy_default().trial / 2);
+    assert_status_says("can no longer be abandoned", "can be rolled back");
+    night_end();
+}
+
 int main(int count, char **words)
 {
     const struct CMUnitTest tests[] = {
@@ -420,6 +481,8 @@ int main(int count, char **words)
         cmocka_unit_test(a_wrong_hash_in_a_halt_blames_no_one),
         cmocka_unit_test(a_rejected_proposal_is_quoted_only_in_a_halt),
         cmocka_unit_test(a_plain_cancel_keeps_a_version_that_signs_without_rpc),
+        cmocka_unit_test(a_version_that_exits_does_not_go_as_planned),
+        cmocka_unit_test(an_attempt_that_cannot_be_abandoned_promises_no_rollback),
         cmocka_unit_test(every_incident_is_reported)};
     name_filter = count > 1 ? words[1] : NULL;
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,6 +10,8 @@
 #include <cmocka.h>
 
 #include "node/agent/internal.h"
+#include "node/base/quote.h"
+#include "node/command/status_check.h"
 #include "node/command/status_page.h"
 #include "tests/support/effort.h"
 #include "tests/node/desk_world.h"
@@ -18,7 +20,7 @@
 #define STEPS 150
 
 static uint64_t current_seed, random_state;
-static uint32_t seen[COORD_STATE_COUNT], seen_place, seen_known, seen_still, seen_target;
+static uint32_t seen[COORD_STATE_COUNT], seen_place, seen_known, seen_still, seen_target, seen_draw;
 
 /* --- random numbers --- */
 
@@ -245,16 +247,89 @@ static void check_target_consistency(const json_t *status)
     seen_target += json_is_string(target);
 }
 
+/* Returns the text that `print` makes of the status. The caller frees it. */
+static char *print_to_text(void (*print)(FILE *, const json_t *), const json_t *status)
+{
+    char *text = NULL;
+    size_t size;
+    FILE *out = open_memstream(&text, &size);
+    print(out, status);
+    fclose(out);
+    return text;
+}
+
+static bool starts_with(const char *text, const char *start)
+{
+    return strncmp(text, start, strlen(start)) == 0;
+}
+
+static void print_check_line(FILE *out, const json_t *status)
+{
+    (void)status_check(out, status);
+}
+
+/* Checks that the first line is a verdict that agrees with `--check` and with the lines below it. */
+static void check_verdict(const json_t *status, const char *page)
+{
+    char *check = print_to_text(print_check_line, status);
+    assert_consistent(status, starts_with(page, "verdict    "), "the verdict comes first");
+    const char *verdict = page + strlen("verdict    ");
+    bool is_calm = starts_with(verdict, "OK: ") || starts_with(verdict, "NO ALARM: ");
+    assert_consistent(status,
+                      is_calm == starts_with(check, "OK: ") &&
+                          starts_with(verdict, "CRITICAL: ") == starts_with(check, "CRITICAL: "),
+                      "the verdict is not that of --check");
+    assert_consistent(status, !is_calm || !strstr(page, "\nto type "), "calm, with a line to type");
+    assert_consistent(status,
+                      !starts_with(verdict, "OK: this validator is signing") ||
+                          (is_json_true(status, "signing") && !is_json_true(status, "still")),
+                      "it is called signing, and is not");
+    free(check);
+}
+
+/* Checks that the terms of draw and gossip appear only in a wait for a turn, or on request. */
+static void check_terms(const json_t *status, const char *page)
+{
+    char *details = print_to_text(status_page_print_details, status);
+    bool waits = strcmp(desk_text_in(status, "state"), "WAITING") == 0;
+    assert_consistent(status, waits || !strstr(page, "\ndraw "), "a draw that explains no wait");
+    assert_consistent(status, !strstr(page, "\ngossip "), "gossip that explains nothing");
+    assert_consistent(status, strstr(details, "\ndraw ") && strstr(details, "\ngossip "),
+                      "the details lack draw or gossip");
+    seen_draw += strstr(page, "\ndraw ") != NULL;
+    free(details);
+}
+
+/* Checks that the text has no two phrases that exclude each other, and none that is never true. */
+static void check_phrases(const json_t *status, const char *page)
+{
+    static const char *const pairs[][2] = {
+        {"\nstate      in the set and signing", "critical   since "},
+        {"and signing", "the node is stopped"},
+        {"and signing", "the node is being worked on"},
+        {"\npeers ", ", down"},
+        {"in block 0", ""},
+        {", or it is not known", ""},
+    };
+    const json_t *worst = json_array_get(json_object_get(status, "concerns"), 0);
+    bool is_about_node = strcmp(desk_text_in(worst, "kind"), "node") == 0;
+    for (size_t i = is_about_node ? 0 : 1; i < sizeof pairs / sizeof *pairs; i++)
+        assert_consistent(status, !strstr(page, pairs[i][0]) || !strstr(page, pairs[i][1]),
+                          pairs[i][0]);
+    const char *headline = desk_text_in(status, "headline");
+    assert_consistent(status,
+                      !strstr(headline, "and signing") ||
+                          strcmp(desk_text_in(status, "state"), "OFFLINE") != 0,
+                      "the headline calls a stopped node signing");
+}
+
 /* Checks that the state, the chain and the reason are on the first screen of the smallest
  * terminal. */
-static void check_first_screen(const json_t *status)
+static void check_first_screen(const json_t *status, const char *page)
 {
-    char *page = NULL, *window = NULL;
+    char *window = NULL;
     size_t size;
-    FILE *out = open_memstream(&page, &size);
-    status_page(out, status);
-    fclose(out);
-    out = open_memstream(&window, &size);
+    FILE *out = open_memstream(&window, &size);
     (void)status_page_fit_terminal(out, page, 79, 22);
     fclose(out);
     uint32_t rows = 0;
@@ -269,7 +344,6 @@ static void check_first_screen(const json_t *status)
                       "the first screen says why");
     if (getenv("STAND_SEED"))
         printf("%s\n", page);
-    free(page);
     free(window);
 }
 
@@ -282,7 +356,12 @@ static void check_status(void)
     check_turn_consistency(status);
     check_estimate_against_reason(status);
     check_target_consistency(status);
-    check_first_screen(status);
+    char *page = print_to_text(status_page, status);
+    check_verdict(status, page);
+    check_terms(status, page);
+    check_phrases(status, page);
+    check_first_screen(status, page);
+    free(page);
     json_decref(status);
 }
 
@@ -356,7 +435,8 @@ static void no_two_lines_contradict_each_other(void **state)
     for (int i = 0; i < COORD_STATE_COUNT; i++)
         if (seen[i] == 0 && i != COORD_LEFT) /* LEFT ends within the step in which it begins */
             fail_msg("no run came by %s", coord_state_name((enum coord_state)i));
-    assert_true(seen_place > 0 && seen_known > 0 && seen_still > 0 && seen_target > 0);
+    assert_true(seen_place > 0 && seen_known > 0 && seen_still > 0 && seen_target > 0 &&
+                seen_draw > 0);
 }
 
 /* A waiting step gets the reason "upgrade" only if an upgrade holds the node. It can also be
@@ -379,10 +459,61 @@ static void waiting_step_blames_only_a_real_upgrade(void **state)
     desk_end(state);
 }
 
+/* The latest blocks still have the signature of a node that has just exited. */
+static void node_that_is_down_is_not_called_signing(void **state)
+{
+    assert_int_equal(desk_begin(state), 0);
+    attach_runtime();
+    desk_blocks(3);
+    snprintf(desk_agent->node.trouble, sizeof desk_agent->node.trouble, "simd ended with status 2");
+    json_t *status = agent_status(desk_agent);
+    char *page = print_to_text(status_page, status);
+    assert_true(is_json_true(status, "signing"));
+    assert_true(starts_with(page, "verdict    CRITICAL: its node is down\n"));
+    assert_non_null(strstr(page, "\nstate      in the set, but its node is down\n"));
+    assert_null(strstr(page, "signing"));
+    free(page);
+    json_decref(status);
+    runtime_destroy(&desk_agent->runtime, false);
+    desk_end(state);
+}
+
+/* A terminal cuts no line while the whole text fits, and otherwise its caller is told. */
+static void long_line_is_cut_only_without_room(void **state)
+{
+    char text[400] = "1\n2\n3\n4\n5\n6\n7\n8\nupgrade    ", *window = NULL;
+    size_t size, used = strlen(text);
+    (void)state;
+    for (int i = 0; i < 40; i++)
+        used += (size_t)snprintf(text + used, sizeof text - used, "word ");
+    snprintf(text + used, sizeof text - used, "reason\n");
+    for (int rows = 12; rows <= 24; rows += 12) {
+        FILE *out = open_memstream(&window, &size);
+        bool fits = status_page_fit_terminal(out, text, 40, rows);
+        fclose(out);
+        assert_int_equal(fits, rows == 24);
+        assert_int_equal(strstr(window, "reason") != NULL, fits);
+        free(window);
+    }
+}
+
+static void quoted_line_loses_only_the_programs_folders(void **state)
+{
+    char line[] = "/my node/bin/simd: /lib/libc.so.6: no GLIBC_2.38 (required by /v2/bin/simd), "
+                  "see /v2/simd.log, /v2/xsimd and http://host/simd";
+    (void)state;
+    quote_shorten_program_paths(line, "/my node/bin/simd");
+    assert_string_equal(line, "simd: /lib/libc.so.6: no GLIBC_2.38 (required by simd), "
+                              "see /v2/simd.log, /v2/xsimd and http://host/simd");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(waiting_step_blames_only_a_real_upgrade),
+        cmocka_unit_test(node_that_is_down_is_not_called_signing),
+        cmocka_unit_test(long_line_is_cut_only_without_room),
+        cmocka_unit_test(quoted_line_loses_only_the_programs_folders),
         cmocka_unit_test(no_two_lines_contradict_each_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,79 @@
+/* Sums up the agent's JSON status in one sentence (status_verdict.h). */
+#include "node/command/status_verdict.h"
+
+#include <string.h>
+
+#include "node/base/json_value.h"
+#include "node/command/status_check.h"
+#include "node/status/concern.h"
+#include "proto/base/shown.h"
+
+/* Returns the check level of entry `index` of the concerns; OK beyond their end. */
+static enum check_level get_level_at(const json_t *concerns, size_t index)
+{
+    return status_check_convert_level(
+        message_parse_level(in_text(json_array_get(concerns, index), "level")));
+}
+
+/* Writes the worst problem's level and first clause, and how many more problems there are. */
+static void write_problem(const json_t *concerns, char *text, size_t size)
+{
+    const char *worst = in_text(json_array_get(concerns, 0), "text");
+    char others[48] = "";
+    size_t more = 0;
+    while (get_level_at(concerns, more + 1) > CHECK_OK)
+        more++;
+    if (more > 0)
+        snprintf(others, sizeof others, " (and %zu more problem%s)", more, more == 1 ? "" : "s");
+    text_fit(text, size, "%s: %.*s%s",
+             get_level_at(concerns, 0) == CHECK_CRITICAL ? "CRITICAL" : "WARNING",
+             (int)concern_measure_first_clause(worst), worst, others);
+}
+
+/* Returns what the requested restart or maintenance is doing, or NULL if there is none. */
+static const char *describe_planned_work(const json_t *status)
+{
+    const char *errand = in_text(status, "errand"), *state = in_text(status, "state");
+    bool waits = strstr("IDLE JOINING WAITING DONE", state) != NULL;
+    if (strcmp(errand, "reboot") == 0)
+        return waits ? "a restart is waiting for its turn" : "a restart is in progress";
+    if (strcmp(errand, "maintenance") == 0)
+        return waits ? "a maintenance is waiting for its turn" : "a maintenance is in progress";
+    return NULL;
+}
+
+/* Returns in plain words that the node does its job, or NULL if its state does not say so. */
+static const char *describe_working_node(const json_t *status)
+{
+    const char *state = in_text(status, "state_sentence");
+    if (strcmp(state, "in the set and signing") == 0)
+        return "this validator is signing blocks";
+    return strncmp(state, "in sync", strlen("in sync")) == 0 ? "this node keeps up with the chain"
+                                                             : NULL;
+}
+
+/* Writes the verdict for a status without a problem. */
+static void write_calm_state(const json_t *status, char *text, size_t size)
+{
+    const char *work = describe_planned_work(status), *node = describe_working_node(status);
+    const char *headline = in_text(status, "headline");
+    bool is_halted = in_bool(json_object_get(status, "upgrade"), "stands");
+    bool is_on_trial = json_is_object(json_object_get(status, "trial"));
+    if (work && !is_halted && !in_bool(status, "still"))
+        text_fit(text, size, "OK: %s", work);
+    else if (node)
+        text_fit(text, size, "OK: %s%s", node, is_on_trial ? "; its new version is on trial" : "");
+    else
+        text_fit(text, size, "NO ALARM: %s",
+                 *headline ? headline : in_text(status, "state_sentence"));
+}
+
+void status_verdict_write(const json_t *status, char *text, size_t size)
+{
+    json_t *concerns = status_check_list_concerns(status);
+    if (get_level_at(concerns, 0) > CHECK_OK)
+        write_problem(concerns, text, size);
+    else
+        write_calm_state(status, text, size);
+    json_decref(concerns);
+}
