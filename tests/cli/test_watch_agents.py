@@ -183,6 +183,13 @@ class Terminal(Case):
             self.assertLess(max(sum(1 + (unicodedata.east_asian_width(c) == "W") for c in line) for line in picture), columns)
             self.assertNotIn("\033", "".join(picture))
 
+    def test_no_column_is_empty_while_a_name_or_a_problem_is_cut(self):
+        name, chain, problem = "validator-frankfurt-main-01", "a-rather-long-chain-7", "its node is down: " + "a word " * 30 + "the reason"
+        url = self.mocks.add(answer(name, concern("critical", problem)) | {"chain_id": chain, "trial": {"version": "v1.5.2"}})
+        lines = Screen(self, 80, 24, *PATIENT, "--agent", url).shows("the reason")
+        self.assertEqual([line.split() for line in lines[1:3]], [["STATE", "NODE", "CHAIN", "VERSION"], ["CRITICAL", name, chain, "v1.5.2", "(trial)"]])
+        self.assertEqual(" ".join(line.strip() for line in lines[3:]), problem)
+
 
 class Slow(Case):
     """These wait for the view's own limits of time."""

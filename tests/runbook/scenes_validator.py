@@ -227,7 +227,7 @@ def fork(world: World) -> Acts:
     return {"restore the node from a snapshot": restore}
 
 
-@scene("report_new_chain", says="if the network has forked, set chain.id = next-1, list only nodes of that chain in chain.others, restart the agent")
+@scene("report_new_chain", says="if the network has forked")
 def forked_by_hand(world: World) -> Acts:
     """The operator has moved the node to a new chain without the agent. One message has all that the agent needs."""
     net = world.devnet("kira", 4, *QUICK, "--seed", "7")
@@ -236,6 +236,7 @@ def forked_by_hand(world: World) -> Acts:
     door = SwitchableProxy(net.urls[0])
     world.ready(0, {"chain.node": door.url})
     door.leads_to(new.urls[0])
+    world.wait_for("set chain.id = next-1, list only nodes of that chain in chain.others, restart the agent", 90)
     return {"restart the agent, and then run `stagger forget`": lambda: world.change(chain__id="next-1", chain__others=new.urls[1])}
 
 
