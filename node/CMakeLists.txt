@@ -49,6 +49,7 @@ add_library(stagger_node STATIC
     agent/blind.c
     agent/blocks.c
     agent/chain.c
+    agent/check_answer.c
     agent/control.c
     agent/dry_run.c
     agent/forget.c
@@ -170,8 +171,12 @@ add_library(stagger_node STATIC
     command/chain_status.c
     command/chain_validators.c
     command/check.c
+    command/check_alerts.c
     command/check_config.c
+    command/check_files.c
+    command/check_finding.c
     command/check_report.c
+    command/check_running.c
     command/commands.c
     command/control.c
     command/dry_run.c
@@ -334,12 +339,14 @@ add_library(stagger_node STATIC
     home/config_edit.c
     home/cosmovisor.c
     home/databases.c
+    home/free_space.c
     home/halt_settings.c
     home/mempool.c
     home/node_user.c
     home/owner.c
     home/places.c
     home/signing_state.c
+    home/toml_syntax.c
     home/upgrade_info.c
     home/version_name.c
     journal/append.c
@@ -401,6 +408,7 @@ add_library(stagger_node STATIC
     settings/limits.c
     settings/print.c
     settings/settings.c
+    settings/snapshot.c
     settings/value.c
     setup/access.c
     setup/answers.c
@@ -469,6 +477,7 @@ add_library(stagger_node STATIC
     history/parse.c
     notify/alerts.c
     notify/brief.c
+    notify/delivery.c
     web/page_state.c
     notify/sender.c
     control/control.c

@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "node/agent/check_answer.h"
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
 #include "node/base/json_value.h"
@@ -28,6 +29,8 @@ static json_t *answer(struct agent *agent, struct control_client *client,
         return agent_turns(agent);
     case ASK_EXPLAIN:
         return agent_explain(agent, (uint64_t)request->epoch);
+    case ASK_CHECK:
+        return agent_answer_check(agent);
     case ASK_FORGET:
         return agent_ask_forget(agent);
     case ASK_UPGRADE:

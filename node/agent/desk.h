@@ -26,6 +26,7 @@ enum agent_question {
     ASK_OK_TO_STOP,
     ASK_TURNS,
     ASK_EXPLAIN,
+    ASK_CHECK,
     ASK_WAIT,
     ASK_PAUSE,
     ASK_UNPAUSE,

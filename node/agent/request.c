@@ -146,6 +146,7 @@ static const struct {
     [ASK_OK_TO_STOP] = {"ok-to-stop", KEY(EXPECTED), COMMAND_COUNT, GOAL_DONE},
     [ASK_TURNS] = {"turns", 0, COMMAND_COUNT, GOAL_DONE},
     [ASK_EXPLAIN] = {"explain", KEY(EPOCH), COMMAND_COUNT, GOAL_DONE},
+    [ASK_CHECK] = {"check", 0, COMMAND_COUNT, GOAL_DONE},
     [ASK_WAIT] = {"wait", KEY(FOR), COMMAND_COUNT, GOAL_DONE},
     [ASK_PAUSE] = {"pause",
                    KEY(REASON) | KEY(EXPECTED) | KEY(WAIT) | KEY(FORCE) | KEY(UNTIL_BOOT) |

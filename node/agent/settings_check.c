@@ -401,13 +401,6 @@ static void check_process(struct check *check)
     expect(check, preupgrade_check(&tree, fault));
     check->topic = TOPIC_BACKUP;
     check_backups(check);
-    check->topic = TOPIC_UPGRADE;
-    /* where a height changes the program every node has just signed: those that look for it would all end themselves */
-    if (!settings_chain(settings)->plans_have_time &&
-        node_options_read_double_sign_check(tree.home) > 0)
-        note(check, "double_sign_check_height in the node's config.toml: set it to 0 before an "
-                    "upgrade by height; otherwise a node that has just signed exits at its start, "
-                    "and too many of them stop the chain");
 }
 
 static void check_engine(struct check *check, enum setting setting)
@@ -442,6 +435,17 @@ static void check_unit(struct check *check)
     if (!given(check, SETTING_SYSTEMD_BUS) && filter_run(&filter, &check->fault) &&
         strncmp(text, missing, strlen(missing)) == 0)
         refuse(check, SETTING_SYSTEMD_UNIT, "systemd has no unit %.200s", unit);
+}
+
+/* At an upgrade by height every node has just signed, so all that look for their own signature would exit, whoever starts them. */
+static void note_double_sign_check(const struct check *check)
+{
+    const char *home = place_home(check->settings);
+    if (home && !settings_chain(check->settings)->plans_have_time &&
+        node_options_read_double_sign_check(home) > 0)
+        note(check, "double_sign_check_height in the node's config.toml: set it to 0 before an "
+                    "upgrade by height; otherwise a node that has just signed exits at its start, "
+                    "and too many of them stop the chain");
 }
 
 /* Notes what keeps the agent from doing what upgrade.at_height asks for. */
@@ -571,6 +575,7 @@ uint32_t settings_check(const struct settings *settings, settings_check_tell *te
     expect(&check, web_settings_good(settings, &check.fault));
     check_runtime(&check);
     check.topic = TOPIC_UPGRADE;
+    note_double_sign_check(&check);
     check_height_switch(&check);
     check.topic = TOPIC_GROUP;
     check_group(&check);

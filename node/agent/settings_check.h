@@ -25,6 +25,9 @@ enum check_topic {
     TOPIC_ALERTS,
     TOPIC_GROUP,
     TOPIC_UPGRADE,
+    TOPIC_FILES,
+    TOPIC_TOML,
+    TOPIC_DISK,
     TOPIC_COUNT,
 };
 

@@ -12,16 +12,15 @@
 #include "node/base/disk.h"
 #include "node/base/rights.h"
 #include "node/chain/session.h"
+#include "node/command/check_finding.h"
 #include "node/command/control.h"
 #include "node/driver/driver.h"
 #include "node/driver/remedy.h"
+#include "node/home/free_space.h"
 #include "node/home/places.h"
-#include "node/notify/receiver.h"
 #include "node/base/record_file.h"
 
 #define COMMAND "check"
-
-enum result { RESULT_NONE, RESULT_OK, RESULT_NOTE, RESULT_UNKNOWN, RESULT_WARNING, RESULT_FAILED };
 
 static const char *const result_names[] = {"unknown", "ok", "note", "unknown", "warning", "FAILED"};
 
@@ -39,17 +38,18 @@ static const struct {
     [TOPIC_ALERTS] = {"alerts", "stagger notify --test"},
     [TOPIC_GROUP] = {"group", "stagger setup --group-members URLS"},
     [TOPIC_UPGRADE] = {"upgrade", "stagger upgrade status"},
+    [TOPIC_FILES] = {"files", "stagger check"},
+    [TOPIC_TOML] = {"toml", "sudo stagger check"},
+    [TOPIC_DISK] = {"disk", "df -h"},
 };
 
 struct host_check {
     const char *report_path;
     FILE *report;
     bool is_json;
-    struct finding {
-        enum result result;
-        char text[MESSAGE_TEXT_MAX];
-        uint32_t problems; /* in the settings */
-    } findings[TOPIC_COUNT];
+    struct running_agent running;
+    bool has_file_changed; /* the agent runs with earlier settings */
+    struct finding findings[TOPIC_COUNT];
 };
 
 /* Keeps the finding if it is the topic's worst so far. */
@@ -58,13 +58,9 @@ __attribute__((format(printf, 4, 5))) static void add_finding(struct host_check 
                                                               enum result result,
                                                               const char *format, ...)
 {
-    struct finding *finding = &check->findings[topic];
     va_list arguments;
-    if (result <= finding->result)
-        return;
-    finding->result = result;
     va_start(arguments, format);
-    (void)vsnprintf(finding->text, sizeof finding->text, format, arguments);
+    finding_add_list(&check->findings[topic], result, format, arguments);
     va_end(arguments);
 }
 
@@ -80,6 +76,8 @@ static enum check_topic find_topic(const json_t *concern)
         return TOPIC_KEY;
     if (strcmp(about, "notify") == 0)
         return TOPIC_ALERTS;
+    if (strcmp(about, "disk") == 0)
+        return TOPIC_DISK;
     if (strcmp(about, "group") == 0)
         return TOPIC_GROUP;
     if (strcmp(about, "journal") == 0 || strcmp(in_text(concern, "kind"), "care") == 0)
@@ -119,11 +117,31 @@ static void check_members(struct host_check *check, const json_t *group)
     }
 }
 
-static enum result judge_upgrade(const json_t *upgrade)
+static void check_upgrade(struct host_check *check, const json_t *status)
 {
+    const json_t *upgrade = json_object_get(status, "upgrade");
+    const char *text = in_text(upgrade, "text");
     if (*in_text(upgrade, "needs") || in_bool(upgrade, "asks"))
-        return RESULT_WARNING;
-    return strcmp(in_text(upgrade, "program"), "ready") == 0 ? RESULT_OK : RESULT_UNKNOWN;
+        add_finding(check, TOPIC_UPGRADE, RESULT_WARNING, "%s", text);
+    else if (strcmp(in_text(upgrade, "program"), "ready") == 0)
+        add_finding(check, TOPIC_UPGRADE, RESULT_OK, "%s", text);
+    else if (json_is_object(upgrade))
+        add_finding(check, TOPIC_UPGRADE, RESULT_UNKNOWN,
+                    "not checked whether this node is ready: %s", text);
+    else if (*in_text(status, "proposals_trouble"))
+        add_finding(check, TOPIC_UPGRADE, RESULT_UNKNOWN,
+                    "not checked, as proposals cannot be read: %s",
+                    in_text(status, "proposals_trouble"));
+    else if (!json_object_get(status, "head") || !in_bool(check->running.answer, "plan_read"))
+        add_finding(check, TOPIC_UPGRADE, RESULT_UNKNOWN,
+                    "not checked, as the agent has not told what the chain plans: `stagger chain "
+                    "plan` asks the node");
+    else if (json_is_object(json_object_get(status, "plan")))
+        add_finding(check, TOPIC_UPGRADE, RESULT_UNKNOWN,
+                    "not checked whether this node is ready for the upgrade that the chain plans: "
+                    "`stagger chain plan` shows it");
+    else
+        add_finding(check, TOPIC_UPGRADE, RESULT_OK, "no upgrade is scheduled");
 }
 
 /* Says whose key the node has, and what the agent's watch of that key cannot do. */
@@ -137,6 +155,12 @@ static void describe_key(struct host_check *check, const struct settings *settin
         add_finding(check, TOPIC_KEY, RESULT_OK,
                     "that of validator %.8s; a remote signer holds it, and the agent does not "
                     "watch whether it signs elsewhere",
+                    address);
+    else if (*address &&
+             (!json_object_get(status, "head") || !in_bool(check->running.answer, "key_watched")))
+        add_finding(check, TOPIC_KEY, RESULT_UNKNOWN,
+                    "not checked whether the key of validator %.8s signs elsewhere, as the agent "
+                    "does not watch it now: `stagger status`",
                     address);
     else if (*address)
         add_finding(check, TOPIC_KEY, RESULT_OK,
@@ -155,7 +179,7 @@ static json_t *check_agent(struct host_check *check, const struct settings *sett
         add_finding(check, TOPIC_AGENT, RESULT_FAILED, "%s", fault.text);
         return NULL;
     }
-    const json_t *upgrade = json_object_get(status, "upgrade");
+    running_ask_agent(&check->running, settings);
     bool is_ready = *in_text(status, "state") != '\0';
     add_finding(check, TOPIC_AGENT, is_ready ? RESULT_OK : RESULT_NOTE, "%s",
                 in_text(status, "state_sentence"));
@@ -164,14 +188,7 @@ static json_t *check_agent(struct host_check *check, const struct settings *sett
                     "turns are on hold: `stagger unhold` allows them");
     check_concerns(check, json_object_get(status, "concerns"));
     check_members(check, json_object_get(status, "group"));
-    if (json_is_object(upgrade))
-        add_finding(check, TOPIC_UPGRADE, judge_upgrade(upgrade), "%s", in_text(upgrade, "text"));
-    else if (*in_text(status, "proposals_trouble"))
-        add_finding(check, TOPIC_UPGRADE, RESULT_UNKNOWN, "proposals cannot be read: %s",
-                    in_text(status, "proposals_trouble"));
-    else if (json_object_get(status, "head"))
-        add_finding(check, TOPIC_UPGRADE, RESULT_OK, "no upgrade is scheduled");
-    describe_key(check, settings, status);
+    check_upgrade(check, status);
     return status;
 }
 
@@ -183,8 +200,8 @@ static void check_peers(struct host_check *check, struct session *session)
     json_t *result = session_call(session, "net_info", NULL, 0, NULL, &fault);
     json_t *ids = result ? reply_list_peer_ids(result) : NULL;
     if (!ids)
-        add_finding(check, TOPIC_PEERS, RESULT_UNKNOWN, "the node does not list them: %s",
-                    fault.text);
+        add_finding(check, TOPIC_PEERS, RESULT_UNKNOWN,
+                    "not checked, as the node does not list them: %s", fault.text);
     else if (json_array_size(ids) == 0)
         add_finding(
             check, TOPIC_PEERS, RESULT_FAILED,
@@ -235,8 +252,21 @@ static void on_setting_checked(void *owner, enum check_topic topic, bool is_faul
         add_finding(check, topic, RESULT_OK, "%s", line);
         return;
     }
+    char advice[FAULT_MAX];
     check->findings[topic].problems++;
-    add_finding(check, topic, is_fault ? RESULT_FAILED : RESULT_NOTE, "%s", line);
+    if (is_fault && check->has_file_changed)
+        add_finding(check, topic, RESULT_FAILED, "%s; the file has changed since: %s", line,
+                    running_advise_restart(&check->running, advice));
+    else
+        add_finding(check, topic, is_fault ? RESULT_FAILED : RESULT_NOTE, "%s", line);
+}
+
+/* Keeps the faults of settings that the agent will read at its next start. */
+static void on_next_setting_checked(void *owner, enum check_topic topic, bool is_fault,
+                                    const char *line)
+{
+    if (is_fault)
+        add_finding(owner, topic, RESULT_FAILED, "%s", line);
 }
 
 static void check_room(struct host_check *check, const struct settings *settings)
@@ -254,42 +284,106 @@ static void check_room(struct host_check *check, const struct settings *settings
     else if (!backup_open(&backup, settings, &fault) ||
              (*backup.data && !backup_measure(&backup, room, sizeof room, &fault)))
         add_finding(check, TOPIC_BACKUP, RESULT_FAILED, "none can be made: %s", fault.text);
+    else if (!*backup.data)
+        add_finding(check, TOPIC_BACKUP, RESULT_UNKNOWN,
+                    "not checked, as the node has no data yet: run `stagger check` again later");
     else
-        add_finding(check, TOPIC_BACKUP, RESULT_OK, "%s",
-                    *backup.data ? room : "the node has no data yet");
+        add_finding(check, TOPIC_BACKUP, RESULT_OK, "%s", room);
 }
 
-static void check_alerts(struct host_check *check, const struct settings *settings)
+static void check_free_space(struct host_check *check, const struct settings *settings)
 {
-    struct receivers receivers;
-    if (receivers_read(&receivers, settings) > 0)
-        add_finding(check, TOPIC_ALERTS, RESULT_OK,
-                    "a receiver is set; `stagger notify --test` sends it a message");
-    else
-        add_finding(
-            check, TOPIC_ALERTS, RESULT_NOTE,
-            "no one is notified: `stagger setup --notify-slack FILE`, with a webhook's URL in that file");
-    receivers_clear(&receivers);
+    struct free_space space;
+    char figures[FAULT_MAX], line[SHELL_TEXT_MAX];
+    bool has_node;
+    if (free_space_find_least(settings, &space, &has_node)) {
+        const struct shell_line show = free_space_make_command(&space);
+        free_space_describe(&space, figures);
+        if (space.limit_percent < 100)
+            add_finding(check, TOPIC_DISK,
+                        backup_is_full(space.folder) ? RESULT_FAILED : RESULT_WARNING,
+                        "%s: make room (`%s`)", figures, shell_write_line(&show, line));
+        else
+            add_finding(check, TOPIC_DISK, RESULT_OK, "%s", figures);
+    }
+    if (!has_node)
+        add_finding(check, TOPIC_DISK, RESULT_UNKNOWN,
+                    "not checked, as the node's data cannot be found: `stagger setup "
+                    "--process-home DIR` sets its home");
 }
 
-static void check_settings(struct host_check *check, const struct settings *settings)
+/* Says that the agent can use its folders, if settings_check() could try that as the agent's user. */
+static void describe_rights(struct host_check *check, const struct settings *settings)
+{
+    const struct rights_owner user = rights_find_agent(settings_text(settings, SETTING_AGENT_DIR));
+    RIGHTS_OF(user);
+    if (user.uid == 0 || user.uid == geteuid())
+        add_finding(check, TOPIC_RIGHTS, RESULT_OK, "the agent can use its folders");
+    else
+        add_finding(check, TOPIC_RIGHTS, RESULT_UNKNOWN,
+                    "not checked, as this command cannot act as the agent's user %s: run `stagger "
+                    "check` as that user",
+                    rights_name_user(user));
+}
+
+static void check_settings(struct host_check *check, const struct settings *settings,
+                           const char *file)
 {
     const struct runtime_driver *driver = runtime_driver(settings);
-    bool is_unnamed;
-    const char *file = settings_file(settings, &is_unnamed);
     if (driver->reinit && !settings_given(settings, driver->reinit))
         add_finding(
             check, TOPIC_SETTINGS, RESULT_NOTE,
             "nothing installs a patch: set %s.reinit, or let the agent run the node with `stagger setup --runtime process`",
             driver->name);
-    (void)check_config_as_agent(settings, on_setting_checked, check);
+    (void)settings_check(settings, on_setting_checked, check);
     add_finding(check, TOPIC_SETTINGS, RESULT_OK, "%s, with the driver %s", file ? file : "no file",
                 driver->name);
-    add_finding(check, TOPIC_RIGHTS, RESULT_OK, "the agent can use its folders");
+    describe_rights(check, settings);
     if (!settings_given(settings, SETTING_GROUP_MEMBERS))
         add_finding(check, TOPIC_GROUP, RESULT_OK, "this node has no group");
     check_room(check, settings);
-    check_alerts(check, settings);
+    check_free_space(check, settings);
+    check_receivers(&check->findings[TOPIC_ALERTS], settings, &check->running);
+}
+
+static void check_home(struct host_check *check, const struct settings *settings,
+                       const json_t *status)
+{
+    /* A supervisor can give the node a remote signer that its home does not show. */
+    bool needs_key =
+        !settings_bool(settings, SETTING_RUNTIME_SIGNS_ON) &&
+        (runtime_driver(settings)->is_parent || in_bool(check->running.answer, "key_watched"));
+    check_node_files(&check->findings[TOPIC_FILES], settings,
+                     needs_key ? in_text(status, "address") : "");
+    check_node_toml(&check->findings[TOPIC_TOML], settings);
+}
+
+/* Returns whether the file names the home that the running agent has, as far as that is known. */
+static bool is_home_in_file(const struct host_check *check, const struct settings *of_file)
+{
+    const struct settings *in_force = check->running.settings;
+    const char *home = place_home(of_file);
+    return !in_force ||
+           (home && *home == '/' && settings_same(in_force, of_file, SETTING_PROCESS_HOME) &&
+            runtime_driver(in_force) == runtime_driver(of_file));
+}
+
+/* Returns the settings to try: the running agent's, or else the file's. If they differ, the file's faults are found here. */
+static struct settings *choose_settings(struct host_check *check, struct settings *of_file,
+                                        const json_t *status)
+{
+    if (!running_adopt_settings(&check->running)) {
+        if (status)
+            add_finding(check, TOPIC_SETTINGS, RESULT_UNKNOWN,
+                        "not checked whether the agent runs with these settings: if it is of an "
+                        "earlier release, restart it; otherwise run `stagger check` as its user");
+        return of_file;
+    }
+    check->has_file_changed =
+        running_compare_settings(&check->findings[TOPIC_SETTINGS], &check->running, of_file);
+    if (check->has_file_changed)
+        (void)settings_check(of_file, on_next_setting_checked, check);
+    return check->running.settings;
 }
 
 /* --- the lines --- */
@@ -312,6 +406,29 @@ static json_t *build_line(const struct host_check *check, enum check_topic topic
                      result_names[finding->result], "text", json_hide_secrets(text));
 }
 
+/* Prints how many lines have each result, the worst last. */
+static void print_count(const uint32_t counts[])
+{
+    static const char *const words[][2] = {[RESULT_OK] = {"ok", "ok"},
+                                           [RESULT_NOTE] = {"note", "notes"},
+                                           [RESULT_UNKNOWN] = {"not checked", "not checked"},
+                                           [RESULT_WARNING] = {"warning", "warnings"},
+                                           [RESULT_FAILED] = {"failed", "failed"}};
+    printf("%d checks: %" PRIu32 " ok", TOPIC_COUNT, counts[RESULT_OK]);
+    for (enum result result = RESULT_NOTE; result <= RESULT_FAILED; result++)
+        if (counts[result] > 0)
+            printf(", %" PRIu32 " %s", counts[result], words[result][counts[result] > 1]);
+    putchar('\n');
+}
+
+static json_t *build_count_json(const uint32_t counts[])
+{
+    json_t *object = json_object();
+    for (enum result result = RESULT_OK; result <= RESULT_FAILED; result++)
+        json_set(object, result_names[result], json_integer(counts[result]));
+    return object;
+}
+
 /* --- the report --- */
 
 /* Opens the file while the command still has its caller's rights. */
@@ -328,9 +445,10 @@ static int open_report(struct command_call *call)
                                         check->report_path, strerror(errno));
 }
 
-static void close_report(void *wishes)
+static void clear_check(void *wishes)
 {
-    const struct host_check *check = wishes;
+    struct host_check *check = wishes;
+    running_clear(&check->running);
     if (check->report)
         (void)fclose(check->report);
 }
@@ -366,7 +484,8 @@ static bool write_report(struct command_call *call, json_t *facts)
 
 /* --- the command --- */
 
-/* Returns the facts for a report. The settings come last, as root is given up for them. */
+/* Returns the facts for a report. Root is given up before the agent's settings are used, so the node's files come first: its user
+ * can be a different one. */
 static json_t *check_host(struct host_check *check, const struct command_call *call)
 {
     if (*call->unread.text) {
@@ -375,11 +494,20 @@ static json_t *check_host(struct host_check *check, const struct command_call *c
                     strchr(call->unread.text, '`') ? "" : "; correct that, then `stagger check`");
         return json_object();
     }
-    json_t *facts = json_pack("{s:o*}", "status", check_agent(check, call->settings));
+    bool is_unnamed;
+    json_t *status = check_agent(check, call->settings);
+    json_t *facts = json_pack("{s:o*}", "status", status);
     if (check->report)
         add_agents_history(call->settings, facts);
-    check_node(check, call->settings, json_object_get(facts, "status"));
-    check_settings(check, call->settings);
+    if (is_home_in_file(check, call->settings))
+        check_home(check, call->settings, status);
+    check_become_agent(call->settings, on_setting_checked, check);
+    struct settings *settings = choose_settings(check, call->settings, status);
+    if (check->findings[TOPIC_FILES].result == RESULT_NONE)
+        check_home(check, settings, status);
+    describe_key(check, settings, status);
+    check_node(check, settings, status);
+    check_settings(check, settings, settings_file(call->settings, &is_unnamed));
     return facts;
 }
 
@@ -387,18 +515,23 @@ static int run_check(struct command_call *call)
 {
     struct host_check *check = call->wishes;
     json_t *facts = check_host(check, call), *lines = json_array();
-    bool is_well = true;
+    uint32_t counts[RESULT_FAILED + 1] = {0};
     json_set(facts, "checks", lines);
     for (enum check_topic topic = 0; topic < TOPIC_COUNT; topic++) {
         json_t *line = build_line(check, topic);
         json_array_append_new(lines, line);
-        is_well &= check->findings[topic].result != RESULT_FAILED;
+        const enum result result = check->findings[topic].result;
+        counts[result == RESULT_NONE ? RESULT_UNKNOWN : result]++;
         if (!check->is_json)
             print_line(stdout, "%-8s %-8s %s", in_text(line, "topic"), in_text(line, "result"),
                        in_text(line, "text"));
     }
+    const bool is_well = counts[RESULT_FAILED] == 0;
     if (check->is_json)
-        json_print(json_pack("{s:b, s:O}", "ok", is_well, "checks", lines));
+        json_print(json_pack("{s:b, s:O, s:o}", "ok", is_well, "checks", lines, "counts",
+                             build_count_json(counts)));
+    else
+        print_count(counts);
     (void)fflush(stdout);
     bool is_written = !check->report || write_report(call, facts);
     json_decref(facts);
@@ -421,7 +554,7 @@ static const struct command_option options[] = {
 static const struct command_input input = {.options = options,
                                            .settings = control_settings,
                                            .wishes = sizeof(struct host_check),
-                                           .clear = close_report,
+                                           .clear = clear_check,
                                            .reports_unread = true,
                                            .rights = COMMAND_AS_AGENT,
                                            .list_needs = list_needs,
@@ -430,6 +563,8 @@ static const struct command_input input = {.options = options,
 const struct command command_check = {
     COMMAND,
     "Goes through this host once: settings, rights, agent, node, peers, key, room for a backup, alerts,\n"
-    "group and the next upgrade. Each has one line, with the command that helps. It changes nothing.\n"
+    "group, the next upgrade, the node's files, their TOML syntax, and the disk. Each has one line, with\n"
+    "the command that helps. It uses the running agent's settings, says \"not checked\" of what it\n"
+    "cannot try, and changes nothing.\n"
     "Exit status 4: a line says FAILED.",
     run_check, .input = &input, .only_asks = true};

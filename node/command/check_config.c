@@ -61,10 +61,15 @@ static void advise_tightening(const struct settings *settings, settings_check_te
     json_decref(notes);
 }
 
-uint32_t check_config_as_agent(const struct settings *settings, settings_check_tell *tell,
-                               void *owner)
+void check_become_agent(const struct settings *settings, settings_check_tell *tell, void *owner)
 {
     advise_tightening(settings, tell, owner);
     become_agents_user(settings, tell, owner);
+}
+
+uint32_t check_config_as_agent(const struct settings *settings, settings_check_tell *tell,
+                               void *owner)
+{
+    check_become_agent(settings, tell, owner);
     return settings_check(settings, tell, owner);
 }

@@ -7,6 +7,7 @@
 
 #include "node/base/json_value.h"
 #include "node/command/commands.h"
+#include "node/notify/delivery.h"
 #include "node/notify/sender.h"
 
 #define DELIVERY_TIMEOUT_MS 90000 /* longer than any answer may take */
@@ -15,6 +16,7 @@ struct notify_run {
     bool test, json;
     const char *to;      /* the name of the only receiver to use; NULL: all */
     bool failed, opened; /* opened: the test has opened a PagerDuty incident */
+    const char *dir;     /* the agent's, which keeps the last deliveries; can be NULL */
     struct receivers receivers;
     struct sender *sender;
     struct message message;
@@ -71,6 +73,8 @@ static void on_delivery_finished(void *owner, enum receiver_type type,
     bool good = answer->outcome == SENDER_DELIVERED;
     const char *name = receiver_type_names[type];
     run->failed |= !good;
+    if (run->dir)
+        delivery_save(run->dir, &run->receivers, type, answer);
     if (type == RECEIVER_PAGERDUTY && good && !run->message.over) {
         run->opened = true; /* and resolved next */
         return;
@@ -108,6 +112,7 @@ static void send_test_messages(struct notify_run *run, zloop_t *loop,
         .owner = run,
         .done = on_delivery_finished,
     };
+    run->dir = settings_find_agent_dir(settings);
     build_test_message(&run->message);
     run->sender = sender_create(&config);
     for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++)

@@ -17,6 +17,7 @@
 #include "node/home/node_user.h"
 #include "node/keys/account_open.h"
 #include "node/notify/notify.h"
+#include "node/settings/snapshot.h"
 #include "node/base/signals.h"
 #include "proto/base/utc.h"
 #include "node/base/rights.h"
@@ -71,18 +72,11 @@ static void on_notify(void *owner, const char *state)
 
 /* --- signals --- */
 
-/* What takes effect while the agent runs. */
-static bool is_live(enum setting setting)
-{
-    return strcmp(setting_row(setting)->section, "limits") == 0 || setting == SETTING_AGENT_LOG ||
-           setting == SETTING_AGENT_EXPECTED;
-}
-
 static void say_the_rest(const struct run *run, const struct settings *fresh)
 {
     char line[200];
     for (enum setting i = 0; i < SETTING_COUNT; i++) {
-        if (is_live(i) || settings_same(run->settings[0], fresh, i))
+        if (setting_is_live(i) || settings_same(run->settings[0], fresh, i))
             continue;
         snprintf(line, sizeof line,
                  "%s.%s has changed: it takes effect when the agent is restarted",
@@ -120,7 +114,7 @@ static void reload(struct run *run)
         on_say(run, LEVEL_UNUSUAL, "the settings are unchanged");
         return;
     }
-    struct settings *merged = settings_merge(run->settings[0], fresh, is_live, &fault);
+    struct settings *merged = settings_merge(run->settings[0], fresh, setting_is_live, &fault);
     if (merged && agent_reload(run->agent, merged, &fault)) {
         run->settings[++run->version] = merged;
         say_the_rest(run, fresh);

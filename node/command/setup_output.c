@@ -207,6 +207,10 @@ static void list_next_steps(struct setup *setup)
                        flag, file);
     if (setup->before && json_array_size(setup->changes) == 0 && is_agent_running(setup))
         return;
+    if (setup->before && !setup->service && is_agent_running(setup))
+        setup_add_line(
+            setup->notes,
+            "the agent still runs with its earlier settings: to restart it, stop it before you type `stagger run`");
     if (agent_takes_over(setup) && *node->unit)
         setup_add_line(setup->next,
                        "systemctl disable --now %s    # the agent starts the node from now on",

@@ -9,6 +9,7 @@
 
 #include "node/base/file.h"
 #include "node/base/wake.h"
+#include "node/notify/delivery.h"
 #include "node/notify/sender.h"
 #include "node/notify/queue_file.h"
 #include "proto/base/shown.h"
@@ -238,6 +239,7 @@ static void on_delivery_done(void *owner, enum receiver_type type,
         if (file->queue[i]->due == 0)
             queue_file_remove_message(file, i--);
     save_queue(queue); /* first, since the file still marks it as begun */
+    delivery_save(queue->dir, &queue->receivers, type, answer);
     if (taken)
         mark_receiver_working(queue, type, answer);
     else if (!next)
@@ -375,6 +377,11 @@ bool message_queue_explain_failure(const struct message_queue *queue, char *text
         return true;
     }
     return false;
+}
+
+const struct receivers *message_queue_get_receivers(const struct message_queue *queue)
+{
+    return &queue->receivers;
 }
 
 /* --- creation and destruction --- */

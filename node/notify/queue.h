@@ -55,6 +55,9 @@ void message_queue_destroy(struct message_queue **queue);
 void message_queue_report_changes(struct message_queue *queue, const char *moniker,
                                   const char *chain_id, const struct concerns *all);
 
+/* Returns the receivers as they were read when the queue was created. */
+const struct receivers *message_queue_get_receivers(const struct message_queue *queue);
+
 /* Returns the delay before a retry: the doubled backoff, or the receiver's `asked_ms` if that is
  * longer. *pause_ms holds the backoff, and is 0 at first. */
 int64_t message_queue_next_backoff_ms(int64_t *pause_ms, int64_t asked_ms);

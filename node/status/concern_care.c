@@ -1,7 +1,9 @@
-/* Finds the concerns that are not urgent: endpoints, records, the web page, notifications, the host, its clock, and funds. */
+/* Finds the concerns that are not urgent: endpoints, records, the web page, notifications, the host, its clock and disks, and funds. */
 #include <string.h>
+#include <sys/stat.h>
 
 #include "node/driver/remedy.h"
+#include "node/home/free_space.h"
 #include "node/state/damage.h"
 #include "node/status/concern.h"
 #include "node/status/status.h"
@@ -78,6 +80,46 @@ static void check_damaged_records(const struct agent *agent, struct concerns *al
     }
 }
 
+/* Returns whether a concern already says that this disk is full. */
+static bool is_reported_as_full(const struct agent *agent, const struct concerns *all,
+                                const struct free_space *space)
+{
+    struct stat about;
+    if (agent->guard.cause.line.kind == FAILURE_DISK_FULL && concern_has_node_error(all))
+        return true;
+    for (uint32_t i = 0; i < all->count; i++)
+        if (strcmp(all->list[i].about, "journal") == 0)
+            return stat(agent_dir(agent), &about) == 0 && about.st_dev == space->device;
+    return false;
+}
+
+static bool was_disk_filling(const struct agent *agent)
+{
+    struct concern earlier = {.kind = MESSAGE_CARE, .about = "disk", .since_ms = INT64_MAX};
+    concern_restore_start_time(agent, &earlier);
+    return earlier.since_ms != INT64_MAX;
+}
+
+/* Warns of a disk that is filling up. The warning stays when the disk becomes full, since its end would be sent as good news. */
+static void check_free_space(const struct agent *agent, struct concerns *all)
+{
+    struct free_space space;
+    char figures[FAULT_MAX], line[SHELL_TEXT_MAX];
+    bool has_node, was_filling = was_disk_filling(agent);
+    if (!free_space_find_least(agent->settings, &space, &has_node) ||
+        space.limit_percent >= (was_filling ? FREE_SPACE_RELIEF_PERCENT : 100) ||
+        (!was_filling && is_reported_as_full(agent, all, &space)))
+        return;
+    const struct shell_line show = free_space_make_command(&space);
+    concern_set_remedy(agent,
+                       concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "disk", 0,
+                                   "a disk is filling up: %s; make room (`%s`), since a node "
+                                   "crashes on a full disk",
+                                   free_space_describe(&space, figures),
+                                   shell_write_line(&show, line)),
+                       show);
+}
+
 void concerns_check_care(const struct agent *agent, struct concerns *all)
 {
     const char *unseen = agent->web ? web_get_listen_error(agent->web) : "";
@@ -86,6 +128,7 @@ void concerns_check_care(const struct agent *agent, struct concerns *all)
     if (agent->chain && !agent->life.suspended) /* it is asked for nothing then */
         check_endpoints(agent, all);
     check_damaged_records(agent, all);
+    check_free_space(agent, all);
     if (*unseen)
         concern_add(
             all, MESSAGE_CARE, MESSAGE_WARNING, "web", 0,

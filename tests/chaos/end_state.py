@@ -16,6 +16,7 @@ GENESIS = HOME / "config/genesis.json"
 # These files can come or go without saying anything about the end.
 IGNORED_FILES = re.compile(r""".*\.(ldb|wasm)                             # each start of the node adds a table
                                | was-validator | concerns | journalctl\.log  # any restart of the agent can remove or create them
+                               | delivery-\w+                                # a kill can cause or prevent a message
                                | \.draft-\w+                                 # node/base/file.h allows a kill to leave one, which no one reads
                             """, re.VERBOSE)
 HELP = (Event.NODE_STOPPED_BY_HAND, Event.DATA_REPLACED_BY_HAND, Event.BINARY_CHANGED_BY_HAND, Event.ROOM_MADE)
@@ -57,7 +58,8 @@ def list_outcomes(history: History) -> Iterator[str]:
     status = history.statuses[-1].answer
     yield from (f"{key}: {status.get(key)}" for key in ("errand", "gave_up", "held"))
     yield from (f"{key}: {'in progress' if status.get(key) else 'none'}" for key in ("trial", "upgrade"))
-    yield from (f"{concern['level']}: {concern['kind']}" for concern in status["concerns"] if concern["level"] != "info")
+    yield from (f"{concern['level']}: {concern['kind']}" for concern in status["concerns"]
+                if concern["level"] != "info" and concern.get("about") != "disk")  # the tables that each start adds can fill a small disk
 
 
 def read_end_state(host: Host) -> EndState:

@@ -5,11 +5,12 @@ import subprocess
 
 import pytest
 
+from tests.cli.test_check_remedies import ROWS
 from tests.runbook.world import World
 from tests.support.net import STAGGER
 
 SECRET = "hunter2secret"
-TOPICS = ["settings", "rights", "agent", "node", "peers", "key", "backup", "alerts", "group", "upgrade"]
+TOPICS = ["settings", "rights", "agent", "node", "peers", "key", "backup", "alerts", "group", "upgrade", "files", "toml", "disk"]
 URL = f"http://{SECRET}:{SECRET}@127.0.0.1:9/{SECRET}"
 PLANTED = (SECRET, URL, f"{URL}?key={SECRET}", f"/{SECRET}/{SECRET}", f"{SECRET} --token {SECRET}", f"sh -c 'sudo {SECRET}'", f"'{SECRET}")
 
@@ -19,8 +20,11 @@ def check(folder, settings):
     (folder / "agent.conf").write_text(settings)
     done = subprocess.run([STAGGER, "check", "--config", "agent.conf", "--report", "report.json"], cwd=folder, capture_output=True, text=True,
                           stdin=subprocess.DEVNULL, check=False)
-    lines = dict(line.split(None, 1) for line in done.stdout.splitlines())
+    *printed, count = done.stdout.splitlines()
+    lines = dict(line.split(None, 1) for line in printed)
     assert list(lines) == TOPICS, done.stderr
+    assert count.startswith(f"{len(TOPICS)} checks: {sum(line.startswith('ok') for line in lines.values())} ok")
+    assert all("not checked" in line for line in lines.values() if line.startswith("unknown"))
     assert all(line.startswith("ok") or "`" in line for line in lines.values())
     return done.returncode, lines, (folder / "report.json").read_text()
 
@@ -30,11 +34,16 @@ def test_a_mistake_in_the_settings_has_its_line(tmp_path):
     assert status == 4 and re.match("FAILED .*retyr", lines["settings"]) and lines["node"].startswith("unknown")
 
 
+def test_each_line_is_broken_and_repaired_by_a_test(tmp_path):
+    _, lines, _ = check(tmp_path, "[limits]\nretyr = 20s\n")
+    assert set(lines) == {row.topic for row in ROWS}
+
+
 def test_nothing_runs(tmp_path):
     status, lines, _ = check(tmp_path, "[chain]\nnode = http://127.0.0.1:9\n[account]\nkey_file = missing\n[notify]\nslack = /missing\n")
     assert status == 4
     assert [topic for topic, line in lines.items() if line.startswith("FAILED")] == ["agent", "node", "key", "alerts"]
-    assert lines["upgrade"].startswith("unknown")
+    assert all(lines[topic].startswith("unknown") for topic in ("upgrade", "files", "toml", "disk"))
     assert sorted(path.name for path in tmp_path.iterdir()) == ["agent.conf", "report.json"]
 
 
@@ -61,8 +70,11 @@ def test_a_running_agent():
         settings = {"process.backups": 2, "notify.webhook": hook, "notify.webhook_secret": token, "chain.others": f"{net.urls[1]}, {URL}", "agent.log": "debug",
                     "hooks.pre_stop": f"sh -c 'echo {SECRET} $TOKEN; echo block 1: {SECRET}; exit 1'"}
         agent = world.ready(0, world.in_its_hands(0) | settings, TOKEN=SECRET)
-        lines = json.loads(world.run(0, "stagger check --json").stdout)["checks"]
-        assert {line["topic"] for line in lines if line["result"] == "ok"} >= {"peers", "key", "backup", "alerts", "group", "upgrade"}, lines
+        world.until(lambda: "no upgrade is scheduled" in world.run(0, "stagger check").stdout, "the agent has read the plan")
+        report = json.loads(world.run(0, "stagger check --json").stdout)
+        good = {line["topic"] for line in report["checks"] if line["result"] == "ok"}
+        assert good >= {"peers", "key", "backup", "group", "upgrade", "files", "toml"} and "alerts" not in good, report
+        assert report["counts"]["ok"] == len(good) and sum(report["counts"].values()) == len(TOPICS)
 
         world.run(0, "stagger reboot --now --wait")
         world.run(0, f"stagger pause --reason {SECRET}")

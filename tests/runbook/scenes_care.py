@@ -187,6 +187,18 @@ def gossiping(world: World, number: int, seeds: list[str], above: int = 50) -> s
                           check=True).stdout.strip()
 
 
+@scene("check_free_space", says="a disk is filling up")
+def disk_fills_up(world: World) -> Acts:
+    """The agent's disk is 95 % full."""
+    world.devnet()
+    world.agent()
+    folder = world.small_disk()
+    world.ready()
+    filler, about = folder / "filler", os.statvfs(folder)
+    filler.write_bytes(bytes(about.f_frsize * (about.f_bavail - about.f_blocks // 20)))
+    return {"make room": filler.unlink}
+
+
 @scene("check_damaged_records", says="could not be read")
 def damaged_record(world: World) -> None:
     """A file in agent.dir was cut short while no agent ran."""

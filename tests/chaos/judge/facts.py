@@ -49,7 +49,8 @@ def measure_absence(history: History, since: float, until: float) -> float:
 
 
 def has_level(status: Status, *levels: str) -> bool:
-    return any(concern["level"] in levels for concern in status.answer["concerns"])
+    """A disk that is filling up does not count: in a story with little room, that warning would hide the lack of any other."""
+    return any(concern["level"] in levels and concern.get("about") != "disk" for concern in status.answer["concerns"])
 
 
 def is_in_turn(status: Status) -> bool:

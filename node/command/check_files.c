@@ -1,0 +1,392 @@
+/* Tries the node's files for `stagger check` (check_finding.h). A running node keeps what it has read, so a file that is closed,
+ * missing or broken shows only at its next start: in a turn, or at an upgrade.
+ *
+ * A line says FAILED only if no node would start. A file that some nodes do without gets a warning. */
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* realpath */
+#endif
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <openssl/crypto.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/identity.h"
+#include "node/base/json_value.h"
+#include "node/base/shell.h"
+#include "node/command/check_finding.h"
+#include "node/driver/driver.h"
+#include "node/home/databases.h"
+#include "node/home/node_user.h"
+#include "node/home/owner.h"
+#include "node/home/places.h"
+#include "node/home/signing_state.h"
+#include "node/home/toml_syntax.h"
+#include "node/setup/program.h"
+#include "node/setup/unit.h"
+#include "proto/base/input.h"
+#include "proto/base/shown.h"
+
+#define TOML_BYTES_MAX ((size_t)4 << 20)
+#define KEY_BYTES_MAX 65536
+#define USE_FOLDER (R_OK | W_OK | X_OK)
+#define PUT_BACK "put the right file back, then `stagger check`"
+#define ASK_FOR_STATE "`stagger status` shows what to do; never put an older one back"
+#define NO_HOME                                                                                    \
+    "not checked, as the node's home is not known: `stagger setup --process-home DIR` sets it"
+
+/* A node creates each of these if it is missing. Not all nodes read client.toml when they start. */
+static const struct {
+    const char *name;
+    enum result if_broken;
+} toml_files[] = {
+    {"config.toml", RESULT_FAILED}, {"app.toml", RESULT_FAILED}, {"client.toml", RESULT_WARNING}};
+#define TOML_FILE_COUNT (sizeof toml_files / sizeof *toml_files)
+
+struct file_trial {
+    struct finding *finding;
+    const char *home;
+    struct rights_owner user;
+    bool is_in_container; /* an absolute path in its settings is not one of this host */
+};
+
+static const char *join_path(char path[PLACE_MAX], const char *folder, const char *name)
+{
+    snprintf(path, PLACE_MAX, "%.7000s/%.300s", folder, name);
+    return path;
+}
+
+/* --- the node's user --- */
+
+static bool find_unit_user(const struct settings *settings, uid_t *uid)
+{
+    const struct host here = {.root_fd = -1};
+    const char *name = settings_text(settings, SETTING_SYSTEMD_UNIT);
+    struct unit unit;
+    if (runtime_driver(settings)->keeper != KEEPER_UNIT || !name || !unit_read(&here, name, &unit))
+        return false;
+    const struct passwd *user = getpwnam(unit_value(&unit, "User"));
+    const bool has_user = user != NULL;
+    *uid = user ? user->pw_uid : 0;
+    unit_clear(&unit);
+    return has_user ||
+           (node_is_root_in_unit(&here, name) && !home_has_owners_node(place_home(settings)));
+}
+
+/* Returns the owner of FOLDER, or if that is root, of FOLDER/data. It serves a caller that is not root, for whom the functions of
+ * rights.h always name root. */
+static struct rights_owner read_plain_owner(const char *folder)
+{
+    char data[PLACE_MAX];
+    struct stat about;
+    bool is_known = stat(folder, &about) == 0 &&
+                    (about.st_uid != 0 || stat(join_path(data, folder, "data"), &about) == 0);
+    return (struct rights_owner){.uid = is_known ? about.st_uid : 0};
+}
+
+/* Returns who will start the node. That is not always the home's owner: `sudo cp -r` can have replaced the whole home. */
+static struct rights_owner find_node_user(const struct settings *settings, const char *home)
+{
+    RIGHTS_AS(0);
+    const char *dir = settings_text(settings, SETTING_AGENT_DIR);
+    const bool is_root = rights_can_be_root();
+    const struct rights_owner owner = is_root ? home_find_owner(home) : read_plain_owner(home);
+    const uid_t agent = (is_root ? rights_find_agent(dir) : read_plain_owner(dir)).uid;
+    /* In a user's home, a link to a different node's database must not decide as whom root reads. */
+    const int process = owner.uid == 0 || !is_root ? databases_find_holder(home) : 0;
+    uid_t uid = agent;
+    bool is_known = runtime_driver(settings)->is_parent && agent != 0;
+    is_known = is_known || (process > 0 && identity_find_user(process, &uid));
+    is_known = is_known || find_unit_user(settings, &uid);
+    if (!is_known)
+        uid = home_runs_node_as_root(settings) ? 0 : owner.uid;
+    return uid == owner.uid ? owner : (struct rights_owner){.uid = uid, .gid = uid};
+}
+
+/* --- access --- */
+
+static bool lacks_owners_bits(const struct stat *about, int access)
+{
+    return ((int)(about->st_mode >> 6) & access) != access;
+}
+
+/* Returns whether the present user has this access; sets errno if not. Below a folder that is closed to the node's user, such as a
+ * container's volume, the thread can read everything, so there the file's own rights are looked at. */
+static bool can_use_path(const struct file_trial *trial, const char *path, int access)
+{
+    struct stat about;
+    if (!disk_allows(path, access) || stat(path, &about) != 0)
+        return false;
+    if (!trial->user.is_shut_out || !S_ISREG(about.st_mode))
+        return true;
+    int OPENED file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    bool is_readable = about.st_uid == trial->user.uid ? !lacks_owners_bits(&about, R_OK)
+                                                       : file >= 0 && rights_may_copy(-1, file);
+    errno = EACCES;
+    return is_readable;
+}
+
+/* Returns the command that opens a path to the node's user. That user's links must not decide what root is advised to give away, so
+ * for a path outside of the home the command only shows who owns it. */
+static struct shell_line make_remedy(const struct file_trial *trial, const char *path, int access)
+{
+    char real[PATH_MAX], home[PATH_MAX];
+    struct stat about;
+    struct shell_line remedy = {.count = 0};
+    if (errno != EACCES || !realpath(path, real) || !realpath(trial->home, home) ||
+        !place_is_within(real, home) || stat(real, &about) != 0 ||
+        (!S_ISDIR(about.st_mode) && about.st_nlink > 1))
+        return SHELL_LINE("ls", "-ld", path);
+    if (about.st_uid != trial->user.uid)
+        remedy = SHELL_LINE("chown", "-hR", rights_name_user(trial->user), real);
+    if (!lacks_owners_bits(&about, access))
+        return remedy.count > 0 ? remedy : SHELL_LINE("ls", "-ld", path);
+    if (remedy.count > 0)
+        shell_add_and(&remedy);
+    shell_add_word(&remedy, "chmod");
+    shell_add_word(&remedy, S_ISDIR(about.st_mode) ? "u+rwx" : "u+rw");
+    shell_add_word(&remedy, real);
+    return remedy;
+}
+
+/* Tries a path, and reports it with `if_closed` if it is there and the node's user cannot use it. Returns whether that user can. */
+static bool try_path(const struct file_trial *trial, const char *path, int access,
+                     enum result if_closed)
+{
+    char line[SHELL_TEXT_MAX];
+    if (can_use_path(trial, path, access))
+        return true;
+    const int why = errno;
+    if (why == ENOENT)
+        return false;
+    const struct shell_line remedy = make_remedy(trial, path, access);
+    finding_add(trial->finding, if_closed,
+                "the node's user %s cannot %s %s (%s), which the node opens when it starts: `%s`",
+                rights_name_user(trial->user), access & W_OK ? "write to" : "read",
+                text_brief(path).text, strerror(why), shell_write_line(&remedy, line));
+    return false;
+}
+
+/* Returns whether a path does not exist, and reports that with `if_missing`. */
+static bool report_if_missing(const struct file_trial *trial, const char *path,
+                              enum result if_missing, const char *advice)
+{
+    if (disk_allows(path, F_OK) || errno != ENOENT)
+        return false;
+    if (trial->is_in_container && !place_is_within(path, trial->home))
+        finding_add(trial->finding, RESULT_UNKNOWN,
+                    "not checked, as this path is the container's: %s", text_brief(path).text);
+    else if (if_missing > RESULT_OK)
+        finding_add(trial->finding, if_missing,
+                    "a file that the node opens when it starts is missing: %s; %s",
+                    text_brief(path).text, advice);
+    return true;
+}
+
+/* --- keys and signing state --- */
+
+/* Tries a small JSON file, without which the node exits. The message quotes nothing of it, as it can be a key. */
+static void try_json_file(const struct file_trial *trial, const char *path, const char *advice)
+{
+    char unused[INPUT_ERROR_MAX], *text;
+    size_t size;
+    if (!try_path(trial, path, R_OK, RESULT_FAILED))
+        return;
+    if (!input_file(path, KEY_BYTES_MAX, true, &text, &size, unused)) {
+        finding_add(trial->finding, RESULT_UNKNOWN, "not checked, as it is not a small file: %s",
+                    text_brief(path).text);
+        return;
+    }
+    json_t *content = json_loadb(text, size, 0, NULL);
+    if (!json_is_object(content))
+        finding_add(trial->finding, RESULT_FAILED,
+                    "the node would exit at its start: %s is empty or not valid JSON; %s",
+                    text_brief(path).text, advice);
+    json_decref(content);
+    OPENSSL_cleanse(text, size);
+    free(text);
+}
+
+/* A node without a key file creates a key and its state. With a key file it reads both, even if a remote signer signs for it. */
+static void try_key_and_state(const struct file_trial *trial, const char *validator)
+{
+    char path[PLACE_MAX];
+    const bool is_signer = *validator && !place_signs_remotely(trial->home);
+    place_find_key_file(trial->home, path);
+    if (report_if_missing(trial, path, is_signer ? RESULT_FAILED : RESULT_OK, PUT_BACK))
+        return;
+    try_json_file(trial, path, PUT_BACK);
+    const struct signing_owner owner = signing_owner_read(trial->home);
+    if (is_signer && *owner.key && strcasecmp(owner.key, validator) != 0)
+        finding_add(trial->finding, RESULT_WARNING,
+                    "the node would start with a different key than that of validator %.8s: put "
+                    "the right %s back, then `stagger check`",
+                    validator, text_brief(path).text);
+    place_signed(trial->home, path);
+    if (report_if_missing(trial, path, RESULT_FAILED, ASK_FOR_STATE))
+        return;
+    try_json_file(trial, path, ASK_FOR_STATE);
+    char *slash = strrchr(path, '/');
+    if (is_signer && slash) { /* each signature replaces the file */
+        slash[slash == path] = '\0';
+        (void)try_path(trial, path, W_OK | X_OK, RESULT_FAILED);
+    }
+}
+
+/* --- databases --- */
+
+/* Tries a database or the WAL. Their locks and journals are written to; the other files are only read. */
+static void try_database(const struct file_trial *trial, const char *folder)
+{
+    char path[PLACE_MAX];
+    struct stat about;
+    if (stat(folder, &about) == 0 && !S_ISDIR(about.st_mode)) {
+        (void)try_path(trial, folder, R_OK | W_OK, RESULT_FAILED);
+        return;
+    }
+    DIR *LISTED list = try_path(trial, folder, USE_FOLDER, RESULT_FAILED) ? opendir(folder) : NULL;
+    for (const char *name;
+         trial->finding->result != RESULT_FAILED && (name = disk_next(list)) != NULL;) {
+        const bool is_written =
+            strcmp(name, "LOCK") == 0 || strcmp(name, "LOG") == 0 || strcmp(name, "wal") == 0;
+        if (strcmp(name, "lost+found") != 0)
+            (void)try_path(trial, join_path(path, folder, name), is_written ? R_OK | W_OK : R_OK,
+                           RESULT_FAILED);
+    }
+}
+
+/* Tries a folder of databases. What else an operator keeps in it does not count. */
+static void try_data_folder(const struct file_trial *trial, const char *folder)
+{
+    char path[PLACE_MAX];
+    DIR *LISTED list = try_path(trial, folder, USE_FOLDER, RESULT_FAILED) ? opendir(folder) : NULL;
+    for (const char *name; (name = disk_next(list)) != NULL;)
+        if (fnmatch("*.db", name, 0) == 0 &&
+            !report_if_missing(trial, join_path(path, folder, name), RESULT_WARNING,
+                               "mount its disk, then `stagger check`"))
+            try_database(trial, path);
+}
+
+static void try_data(const struct file_trial *trial)
+{
+    char path[PLACE_MAX];
+    struct fault fault;
+    try_data_folder(trial, join_path(path, trial->home, "data"));
+    if (place_find_db_dir(trial->home, path))
+        try_data_folder(trial, path);
+    if (place_find_wal(trial->home, path))
+        (void)try_path(trial, path, USE_FOLDER, RESULT_FAILED);
+    try_database(trial, join_path(path, trial->home, "data/cs.wal"));
+    (void)try_path(trial, join_path(path, trial->home, "data/snapshots"), USE_FOLDER,
+                   RESULT_WARNING);
+    (void)try_path(trial, join_path(path, trial->home, "wasm"), USE_FOLDER, RESULT_WARNING);
+    if (!places_are_reachable(trial->home, &fault))
+        finding_add(trial->finding, RESULT_UNKNOWN, "not checked: %s", fault.text);
+}
+
+/* --- the two lines --- */
+
+static void try_home(const struct file_trial *trial, const char *validator)
+{
+    char config[PLACE_MAX], path[PLACE_MAX];
+    if (!try_path(trial, trial->home, X_OK, RESULT_FAILED) ||
+        !try_path(trial, join_path(config, trial->home, "config"), X_OK, RESULT_FAILED)) {
+        finding_add(trial->finding, RESULT_UNKNOWN,
+                    "not checked, as the node's home has no folder config: `stagger setup "
+                    "--process-home DIR` sets a different home");
+        return;
+    }
+    for (size_t i = 0; i < TOML_FILE_COUNT; i++)
+        (void)try_path(trial, join_path(path, config, toml_files[i].name), R_OK,
+                       toml_files[i].if_broken);
+    try_data(trial);
+    try_key_and_state(trial, validator);
+    try_json_file(trial, join_path(path, config, "node_key.json"), PUT_BACK);
+    (void)try_path(trial, join_path(path, config, "addrbook.json"), R_OK, RESULT_WARNING);
+    place_find_genesis_file(trial->home, path);
+    if (!report_if_missing(trial, path, RESULT_WARNING, PUT_BACK))
+        (void)try_path(trial, path, R_OK, RESULT_WARNING);
+    finding_add(trial->finding, RESULT_OK,
+                "the node's user %s can open its settings, keys, signing state and data",
+                rights_name_user(trial->user));
+}
+
+void check_node_files(struct finding *finding, const struct settings *settings,
+                      const char *validator)
+{
+    const char *home = place_home(settings);
+    if (!home) {
+        finding_add(finding, RESULT_UNKNOWN, NO_HOME);
+        return;
+    }
+    const struct file_trial trial = {.finding = finding,
+                                     .home = home,
+                                     .user = find_node_user(settings, home),
+                                     .is_in_container = runtime_driver(settings)->takes_image};
+    RIGHTS_OF(trial.user);
+    if (geteuid() == trial.user.uid)
+        try_home(&trial, validator);
+    else
+        finding_add(
+            finding, RESULT_UNKNOWN,
+            "not checked, as this command cannot act as the node's user: `sudo stagger check`");
+}
+
+/* Returns false if the file does not exist. */
+static bool parse_toml_file(struct finding *finding, const char *path, enum result if_broken)
+{
+    char error[INPUT_ERROR_MAX], word[SHELL_TEXT_MAX], *text;
+    struct fault why;
+    size_t size;
+    if (!disk_allows(path, F_OK) && errno == ENOENT)
+        return false;
+    if (!input_file(path, TOML_BYTES_MAX, true, &text, &size, error)) {
+        finding_add(finding, RESULT_UNKNOWN, "not checked: %s: %s", text_brief(path).text, error);
+        return true;
+    }
+    const enum toml_verdict verdict = toml_judge_syntax(text, size, &why);
+    free(text);
+    if (verdict == TOML_BROKEN)
+        finding_add(finding, if_broken,
+                    "the node cannot parse a file that it reads when it starts: %s, %s; correct "
+                    "that, then `stagger check`",
+                    shell_quote_word(path, word), why.text);
+    else if (verdict == TOML_DOUBTFUL)
+        finding_add(finding, RESULT_WARNING,
+                    "not every version of a node accepts this: %s, %s; correct that, then `stagger "
+                    "check`",
+                    shell_quote_word(path, word), why.text);
+    return true;
+}
+
+void check_node_toml(struct finding *finding, const struct settings *settings)
+{
+    const char *home = place_home(settings);
+    char config[PLACE_MAX], path[PLACE_MAX], names[FAULT_MAX] = "";
+    if (!home) {
+        finding_add(finding, RESULT_UNKNOWN, NO_HOME);
+        return;
+    }
+    RIGHTS_OF(find_node_user(settings, home));
+    join_path(config, home, "config");
+    for (size_t i = 0; i < TOML_FILE_COUNT; i++) {
+        const size_t used = strlen(names);
+        if (parse_toml_file(finding, join_path(path, config, toml_files[i].name),
+                            toml_files[i].if_broken))
+            snprintf(names + used, sizeof names - used, "%s%s", used ? ", " : "",
+                     toml_files[i].name);
+    }
+    if (*names)
+        finding_add(finding, RESULT_OK, "the syntax is right in %s; the values were not tried",
+                    names);
+    else
+        finding_add(finding, RESULT_UNKNOWN,
+                    "not checked, as the node's home has no config.toml: `stagger setup "
+                    "--process-home DIR` sets a different home");
+}

@@ -1,0 +1,71 @@
+/* What `stagger check` has found for one of its lines, and the files that find it.
+ *
+ * A line is ok only if all that its text claims was tried. What could not be tried is RESULT_UNKNOWN, and its text begins with "not
+ * checked". Each other result has a command between backquotes. */
+#ifndef STAGGER_NODE_COMMAND_CHECK_FINDING_H
+#define STAGGER_NODE_COMMAND_CHECK_FINDING_H
+
+#include <jansson.h>
+#include <stdarg.h>
+
+#include "node/notify/message.h"
+#include "node/settings/settings.h"
+
+enum result { RESULT_NONE, RESULT_OK, RESULT_NOTE, RESULT_UNKNOWN, RESULT_WARNING, RESULT_FAILED };
+
+struct finding {
+    enum result result;
+    char text[MESSAGE_TEXT_MAX];
+    uint32_t problems; /* in the settings */
+};
+
+/* Both keep the result and its text if it is the worst so far. */
+__attribute__((format(printf, 3, 4))) void finding_add(struct finding *finding, enum result result,
+                                                       const char *format, ...);
+__attribute__((format(printf, 3, 0))) void finding_add_list(struct finding *finding,
+                                                            enum result result, const char *format,
+                                                            va_list arguments);
+
+/* --- check_files.c --- */
+
+/* Tries the files that the node opens at its start, as the node's user. `validator` is the address whose key the node should have,
+ * or "". */
+void check_node_files(struct finding *finding, const struct settings *settings,
+                      const char *validator);
+
+/* Parses the node's TOML files. */
+void check_node_toml(struct finding *finding, const struct settings *settings);
+
+/* --- check_running.c --- */
+
+/* What the running agent has told (agent/check_answer.h). */
+struct running_agent {
+    json_t *answer;            /* NULL: it has told nothing */
+    struct settings *settings; /* those in force; NULL: they are not known */
+    uid_t user;
+    pid_t pid;
+};
+
+/* Asks the agent of these settings. An agent of an earlier release tells nothing. */
+void running_ask_agent(struct running_agent *running, const struct settings *settings);
+void running_clear(struct running_agent *running);
+
+/* Makes this process work where the agent does. Returns false, and forgets the agent's settings, if this process has more rights
+ * than the agent: they name programs to run. */
+bool running_adopt_settings(struct running_agent *running);
+
+/* Adds the agent's flags and variables to `next`, which then has the settings of the agent's next start. Warns of those that are not
+ * in force, and returns whether there are any. */
+bool running_compare_settings(struct finding *finding, const struct running_agent *running,
+                              struct settings *next);
+
+/* Writes how to make the agent take its changed settings, and returns that. */
+const char *running_advise_restart(const struct running_agent *running, char text[FAULT_MAX]);
+
+/* --- check_alerts.c --- */
+
+/* Judges the receivers of the agent by their last deliveries. It sends nothing. */
+void check_receivers(struct finding *finding, const struct settings *settings,
+                     const struct running_agent *running);
+
+#endif

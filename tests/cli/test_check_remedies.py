@@ -1,0 +1,254 @@
+"""Breaks each thing that `stagger check` has a line for, sees that line fail, follows its advice, and sees it pass.
+
+The rows share one devnet and one agent, which is why each ends with everything repaired. A new line of `check` needs a row:
+test_check.py fails without one.
+"""
+import json
+import os
+import re
+import subprocess
+from collections.abc import Callable
+from pathlib import Path
+from typing import NamedTuple
+
+import pytest
+
+from tests.runbook.world import World
+from tests.support.agent_case import Proxy
+from tests.support.net import poll
+
+PATIENCE_S = 75  # on the virtual clock; the agent reads the chain's plan only now and then
+
+
+class Row(NamedTuple):
+    topic: str
+    result: str
+    says: str
+    # It can return the work that the line asks of a person before its command is typed, or the file that the command is for.
+    breaks: Callable
+
+
+ROWS = []
+
+
+def row(topic, result, says):
+    def add_row(breaks):
+        ROWS.append(Row(topic, result, says, breaks))
+        return breaks
+    return add_row
+
+
+class Host:
+    """A validator on DCL whose agent runs its node, makes backups, is in a group and has a pager."""
+
+    def __init__(self, world):
+        self.world, self.net = world, world.devnet("dcl", 7)
+        self.home, self.backups = self.net.home_of(0), self.net.home / "backups"
+        self.pager_down, self.hook = self.net.home / "pager-down", world.tools / "hook"
+        self.backups.mkdir()
+        world.tool("page", f"test ! -e {self.pager_down}")
+        world.tool("hook", "true")
+        self.rpc = world.stack.enter_context(Proxy(self.net.urls[0]))
+        self.agent = world.agent(0, world.in_its_hands(0) | {
+            "chain.node": self.rpc.here, "process.backups": 2, "process.backup_dir": self.backups, "notify.command": world.tools / "page",
+            "hooks.pre_stop": self.hook, "group.members": f"{self.net.urls[0]}, {self.net.urls[6]}"})
+        world.ready(0)
+        assert world.run(0, "stagger notify --test").returncode == 0
+
+    def await_line(self, topic, result, says=""):
+        """Returns the text of the line once it has this result."""
+        lines = {}
+
+        def find_line():
+            done = self.world.run(0, "stagger check --json")
+            lines.update({line["topic"]: line for line in json.loads(done.stdout)["checks"]})
+            assert done.returncode == (4 if any(line["result"] == "FAILED" for line in lines.values()) else 0)
+            return lines[topic]["result"] == result and re.search(says, lines[topic]["text"]) and lines[topic]["text"]
+        try:
+            return poll(find_line, f"{topic} is {result}: {says}", PATIENCE_S, 3)
+        except AssertionError as error:
+            raise AssertionError(f"{error}\n{lines.get(topic)}\n{self.world.explain()}") from None
+
+    def restart_agent(self, *flags):
+        self.agent.stop()
+        self.agent.words = lambda: [*type(self.agent).words(self.agent), *flags]
+        self.world.ready(0)
+
+    def edit_file(self, name, edit):
+        """Changes a file of the node's home. Returns a function that undoes that."""
+        file = self.home / name
+        before = file.read_text()
+        file.write_text(edit(before))
+        return lambda: file.write_text(before)
+
+
+def move_away(path):
+    """Returns a function that moves it back."""
+    aside = path.rename(path.with_name("aside"))
+    return lambda: aside.rename(path)
+
+
+@row("settings", "warning", "has not loaded the change of limits.retry: .*kill -HUP")
+def limit_is_not_loaded(host):
+    host.agent.write(limits__retry="2s")
+
+
+@row("settings", "warning", "has not loaded the change of process.grace: restart the agent")
+def setting_is_not_loaded(host):
+    host.agent.write(process__grace="7s")
+    return host.restart_agent
+
+
+@row("settings", "FAILED", "hooks.pre_stop.*is not an executable file")
+def hook_is_missing(host):
+    return move_away(host.hook)
+
+
+@row("rights", "FAILED", "agent.dir.*chmod")
+def agents_folder_is_open(host):
+    host.agent.dir.chmod(0o755)
+    return host.agent.dir
+
+
+@row("agent", "FAILED", "no agent is running")
+def agent_is_stopped(host):
+    host.agent.stop()
+    return lambda: host.world.ready(0)
+
+
+@row("agent", "note", "turns are on hold")
+def turns_are_held(host):
+    host.agent.command("hold")
+
+
+@row("node", "warning", "down for maintenance")
+def node_is_paused(host):
+    host.world.run(0, "stagger pause --reason test --force")
+
+
+@row("peers", "FAILED", "the node has none")
+def peers_are_gone(host):
+    host.rpc.changes["net_info"] = lambda _, answer: {**answer, "n_peers": "0", "peers": []}
+    return host.rpc.changes.clear
+
+
+@row("key", "FAILED", "account.key_file.*chmod")
+def account_key_is_open(host):
+    (host.home / "account.key").chmod(0o644)
+    return host.home / "account.key"
+
+
+@row("backup", "FAILED", "process.backup_dir")
+def backup_folder_is_missing(host):
+    return move_away(host.backups)
+
+
+@row("alerts", "FAILED", "notify.command has not accepted its last message")
+def pager_is_down(host):
+    host.pager_down.touch()
+    assert host.world.run(0, "stagger notify --test").returncode == 4
+    return host.pager_down.unlink
+
+
+@row("alerts", "unknown", "not checked whether notify.command accepts messages")
+def pager_is_new(host):
+    host.agent.write(notify__command=f"{host.world.tools}/page --loud", notify__rules="all: none, vote: command")
+    host.restart_agent()
+
+
+@row("group", "warning", "a member is not ready")
+def member_is_down(host):
+    host.net.node("kill", 6)
+    return lambda: host.net.node("start", 6)
+
+
+@row("upgrade", "note", "double_sign_check_height")
+def node_would_refuse_an_upgrade(host):
+    return host.edit_file("config/config.toml", lambda text: text.replace("check_height = 0", "check_height = 5"))
+
+
+@row("upgrade", "warning", "upgrade prepare")
+def upgrade_lacks_its_binary(host):
+    host.world.tx([1], "propose-upgrade", "--name", "v1.6", "--height", "100000")
+    host.world.tx([2], "approve-upgrade", "--name", "v1.6")
+    host.net.hand("program", str(host.net.home / "new"), "--software", "v1.6")
+    return host.net.home / "new"
+
+
+@row("files", "FAILED", "node_key.json is empty or not valid JSON")
+def node_key_is_empty(host):
+    return host.edit_file("config/node_key.json", lambda _: "")
+
+
+@row("files", "FAILED", "is missing: .*priv_validator_key.json")
+def key_is_missing(host):
+    return move_away(host.home / "config/priv_validator_key.json")
+
+
+@row("files", "warning", "would start with a different key")
+def key_is_replaced(host):
+    return host.edit_file("config/priv_validator_key.json", lambda _: (host.net.home_of(1) / "config/priv_validator_key.json").read_text())
+
+
+@row("toml", "FAILED", r"app.toml, line 4: \[wasm\] is already defined in line 2")
+def table_is_repeated(host):
+    return host.edit_file("config/app.toml", lambda _: "a = 1\n[wasm]\nb = 2\n[wasm]\n")
+
+
+@row("disk", "warning", r"wasm is 9\d % full")
+def disk_fills_up(host):
+    folder = host.home / "wasm"
+    folder.mkdir()
+    if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=4m", "tmpfs", folder], check=False).returncode != 0:
+        pytest.skip("nothing can be mounted here")
+    host.world.stack.callback(subprocess.run, ["umount", "-l", folder], check=False)
+    (folder / "filler").write_bytes(bytes(os.statvfs(folder).f_frsize * os.statvfs(folder).f_blocks * 95 // 100))
+    return (folder / "filler").unlink
+
+
+@pytest.fixture(scope="module", name="host")
+def start_host():
+    with World("dcl") as world:
+        yield Host(world)
+
+
+@pytest.mark.parametrize("one", ROWS, ids=lambda one: one.breaks.__name__)
+def test_a_line_fails_and_its_remedy_helps(host, one):
+    host.await_line(one.topic, "ok")
+    work = one.breaks(host)
+    text = host.await_line(one.topic, one.result, one.says)
+    command = re.search("`(.*?)`", text)[1]
+    if isinstance(work, Path):
+        command = command.replace("FILE", str(work)) if "FILE" in command else f"{command} {work}"
+    elif work:
+        work()
+    if not (callable(work) and command.startswith(("stagger run", "stagger setup"))):  # the work has done what these would
+        assert not host.world.type(command)[1], host.world.explain()
+    host.await_line(one.topic, "ok")
+
+
+def test_the_flags_of_the_agent_count(host):
+    """The file does not have them, and that is no change."""
+    host.restart_agent("--process-backups", "0")
+    host.await_line("backup", "note", "none is made")
+    host.await_line("settings", "ok")
+    host.restart_agent()
+
+
+def test_a_receiver_is_judged_as_the_agent_has_loaded_it(host):
+    """The agent's own delivery fails, and a new address in the file does not help before a restart."""
+    address = host.net.home / "webhook"
+    address.touch(0o600)
+    address.write_text(f"{host.rpc.here}/refuses\n")
+    host.agent.write(notify__command=None, notify__rules=None, notify__webhook=address)
+    host.restart_agent()
+    address.write_text(f"{host.rpc.here}/new\n")
+    host.await_line("alerts", "warning", "has not loaded the change in the file of notify.webhook")
+    host.pager_down.touch()
+    host.agent.write(notify__command=f"{host.world.tools}/page --again", notify__webhook=None)
+    host.restart_agent()
+    host.net.node("kill", 1)
+    host.await_line("alerts", "FAILED", "notify.command has not accepted")
+    host.pager_down.unlink()
+    host.await_line("alerts", "ok")
+    host.net.node("start", 1)
