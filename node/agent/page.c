@@ -25,8 +25,7 @@
 #define KEEP_MS 300000    /* between two writes of the day */
 #define NAMED_MAX 50      /* validators with a missing YES that are named */
 
-/* Returns a JSON string, or NULL for an empty text. A state must not contain null, and json_pack()
- * leaves out a NULL for "o*". */
+/* Returns a JSON string, or NULL for an empty text. json_pack() leaves out a NULL for "o*". */
 static json_t *make_text_or_null(const char *text)
 {
     return text && *text ? json_text(text) : NULL;
@@ -54,24 +53,9 @@ static json_t *make_node_json(const struct agent *agent)
     return json_pack("{s:b, s:o*, s:o*, s:o*, s:o*, s:o*}", "down", is_down, "reports",
                      make_text_or_null(sight_get_version(agent)), "version",
                      runtime ? make_text_or_null(runtime_installed(runtime)) : NULL, "work",
-                     runtime ? make_text_or_null(agent->node.text) : NULL, "answers",
-                     own ? json_boolean(own->answers) : NULL, "behind",
+                     agent->node.step != STEP_NONE ? make_text_or_null(agent->node.text) : NULL,
+                     "answers", own ? json_boolean(own->answers) : NULL, "behind",
                      own ? json_boolean(own->ours && own->catching_up) : NULL);
-}
-
-json_t *agent_page_build_trial_json(const struct agent *agent)
-{
-    json_t *trial = agent_trial_json(agent), *value;
-    const char *key;
-    void *next;
-    if (json_is_null(trial))
-        return NULL;
-    json_object_foreach_safe(trial, next, key, value)
-    {
-        if (json_is_null(value))
-            (void)json_object_del(trial, key);
-    }
-    return trial;
 }
 
 /* Returns the page's "mine" object: this validator's status, position in the queue, signatures and
@@ -90,8 +74,7 @@ static json_t *make_own_validator_json(const struct agent *agent,
         make_estimate_json(&estimate), "place",
         status->place > 0 ? json_integer(status->place) : NULL, "permit", status->permit, "target",
         make_text_or_null(status->target), "reason", make_text_or_null(agent->turn.reason), "signs",
-        agent->page->signs, "node", make_node_json(agent), "trial",
-        agent_page_build_trial_json(agent));
+        agent->page->signs, "node", make_node_json(agent), "trial", agent_trial_json(agent));
 }
 
 /* Returns the members of the node's group, or NULL if it has none. */
@@ -162,8 +145,8 @@ static json_t *make_upgrade_states_json(const struct agent *agent)
     return roll;
 }
 
-/* Returns the upgrade as `status --json` has it, without nulls and the members that change every
- * second. Returns NULL if there is none. */
+/* Returns the upgrade as `status --json` has it, without the members that change every second.
+ * Returns NULL if there is none. */
 static json_t *make_upgrade_json(const struct agent *agent)
 {
     json_t *upgrade = upgrade_json(agent), *value;
@@ -173,8 +156,8 @@ static json_t *make_upgrade_json(const struct agent *agent)
         return NULL;
     json_object_foreach_safe(upgrade, next, key, value)
     {
-        if (json_is_null(value) || strcmp(key, "left_ms") == 0 || strcmp(key, "sha256") == 0 ||
-            strcmp(key, "seen") == 0 || strncmp(key, "waits_", 6) == 0)
+        if (strcmp(key, "left_ms") == 0 || strcmp(key, "sha256") == 0 || strcmp(key, "seen") == 0 ||
+            strncmp(key, "waits_", 6) == 0)
             (void)json_object_del(upgrade, key);
     }
     return upgrade;

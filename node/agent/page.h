@@ -44,7 +44,5 @@ json_t *page_build_initial_json(const struct day_chart *day);
 
 /* Returns the version on trial as `status --json` has it, or JSON null (status.c). */
 json_t *agent_trial_json(const struct agent *agent);
-/* Returns the same without its nulls, for the live page and /concerns, or NULL. */
-json_t *agent_page_build_trial_json(const struct agent *agent);
 
 #endif

@@ -42,8 +42,9 @@ static void on_concerns(void *owner, struct web_exchange *exchange)
                           agent->page ? agent->page->signs : ""));
     json_set(object, "version", json_some(agent_page_get_version(agent)));
     json_set(object, "upgrade", concerns_summarize_upgrade(agent));
-    json_object_update_new(object,
-                           json_pack("{s:o*}", "trial", agent_page_build_trial_json(agent)));
+    json_t *trial = agent_trial_json(agent);
+    if (json_is_object(trial))
+        json_set(object, "trial", trial);
     if (rollcall_get(agent->rollcall))
         json_set(object, ROLLCALL_KEY, rollcall_copy_sums(rollcall_get(agent->rollcall)));
     web_answer(exchange, 200, "application/json", json_dumps(object, JSON_COMPACT));

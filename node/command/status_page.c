@@ -225,7 +225,8 @@ static void print_validator_state(FILE *out, const json_t *status_json)
     print_labeled_line(out, "state", "%s%s", in_text(status_json, "state_sentence"),
                        is_turn_requested(status_json) ? purpose : "");
     print_field_if_set(out, "reason", status_json, "operator_reason");
-    if (json_is_object(why) && !is_in_concerns(status_json, in_text(why, "sentence")))
+    if (json_is_object(why) && !is_in_concerns(status_json, in_text(why, "sentence")) &&
+        strcmp(in_text(why, "sentence"), in_text(status_json, "state_sentence")) != 0)
         print_labeled_line(out, "why", "%s", in_text(why, "sentence"));
     print_queue_position(out, status_json);
     print_estimate(out, "when       ", status_json);
@@ -339,6 +340,18 @@ static void print_draw(FILE *out, const json_t *d, bool wanted)
                              wanted ? format_permit_holder : format_unneeded_permit);
 }
 
+/* Prints the upgrade's sentence, without what the node lacks if a problem has said that. */
+static void print_upgrade_text(FILE *out, const json_t *status_json, const json_t *upgrade)
+{
+    const char *text = in_text(upgrade, "text"), *needs = in_text(upgrade, "needs");
+    const char *said = *needs && is_in_concerns(status_json, needs) ? strstr(text, needs) : NULL;
+    if (said && said - text > 2 && strncmp(said - 2, ": ", 2) == 0)
+        print_labeled_line(out, "upgrade", "%.*s%s", (int)(said - text) - 2, text,
+                           said + strlen(needs));
+    else
+        print_labeled_line(out, "upgrade", "%s", text);
+}
+
 /* Prints the upgrade in progress, or the pending plan with this validator's vote, and any warning
  * about it. */
 static void print_upgrade(FILE *out, const json_t *status_json)
@@ -351,7 +364,7 @@ static void print_upgrade(FILE *out, const json_t *status_json)
     if (*time)
         due = strcmp(time, in_text(status_json, "head_time")) > 0 ? ", at " : ", due since ";
     if (json_is_object(upgrade) && !(detail && is_in_concerns(status_json, detail)))
-        print_labeled_line(out, "upgrade", "%s", in_text(upgrade, "text"));
+        print_upgrade_text(out, status_json, upgrade);
     else if (!json_is_object(upgrade) && json_is_object(plan) && is_follower(status_json))
         print_labeled_line(out, "upgrade", "pending%s%s", due, time);
     else if (!json_is_object(upgrade) && json_is_object(plan))
@@ -396,8 +409,8 @@ static void print_chain(FILE *out, const json_t *status_json)
 /* Returns whether a request waits because of the draw, and not for a hold, an alert or the like. */
 static bool is_draw_the_reason(const json_t *status_json)
 {
-    static const char *const codes[] = {"beyond-budget", "next-draw", "in-line",
-                                        "others-away",   "too-few",   "too-heavy"};
+    static const char *const codes[] = {"beyond-budget", "in-line", "others-away", "too-few",
+                                        "too-heavy"};
     for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
         if (has_reason_code(status_json, codes[i]))
             return is_turn_requested(status_json);

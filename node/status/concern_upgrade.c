@@ -105,6 +105,17 @@ static int64_t estimate_time_left_ms(const struct agent *agent, const json_t *pl
     return blocks > 0 ? blocks * agent_block_ms(agent) : FEW_READY_MS;
 }
 
+/* Returns whether the attempt fails on this host: its data cannot be built, or its node keeps
+ * exiting. If the new chain makes no blocks for anyone, that is reported instead. */
+static bool does_attempt_fail_here(const struct halt_summary *summary)
+{
+    const struct ladder_memory *m = summary->ladder ? &summary->ladder->memory : NULL;
+    if (!m || m->state == LADDER_BUILDING)
+        return m && m->ends > 0;
+    bool has_blocks = m->state == LADDER_ENROLLED || m->state == LADDER_PROVEN;
+    return m->ends >= EXITS_MIN && (has_blocks || (m->state == LADDER_LAUNCHED && !summary->stops));
+}
+
 /* Returns whether the upgrade would succeed here if it came now. That is more than having no
  * concern, which a binary on its way, a mere proposal or a halt height that waits for its turn
  * does not raise. */
@@ -118,8 +129,9 @@ static bool is_node_ready(const struct agent *agent, const json_t *plan)
         (strcmp(kind, "proposed") == 0 && strcmp(program, "ready") != 0) ||
         (strcmp(kind, "agreed") == 0 && is_unarmed))
         return false;
+    const struct halt_summary summary = halt_summarize(agent);
     return !is_something_missing(plan) && !in_bool(plan, "asks") &&
-           !(agent->follow.halted && agent->node.fails);
+           !(agent->follow.halted && (agent->node.fails || does_attempt_fail_here(&summary)));
 }
 
 json_t *concerns_summarize_upgrade(const struct agent *agent)
@@ -265,17 +277,6 @@ static void report_node_stuck_in_upgrade(const struct agent *agent, const json_t
                            has_remedy ? remedy : log.remedy);
 }
 
-/* Returns whether the attempt fails on this host: its data cannot be built, or its node keeps
- * exiting. If the new chain makes no blocks for anyone, that is reported instead. */
-static bool does_attempt_fail_here(const struct halt_summary *summary)
-{
-    const struct ladder_memory *m = summary->ladder ? &summary->ladder->memory : NULL;
-    if (!m || m->state == LADDER_BUILDING)
-        return m && m->ends > 0;
-    bool has_blocks = m->state == LADDER_ENROLLED || m->state == LADDER_PROVEN;
-    return m->ends >= EXITS_MIN && (has_blocks || (m->state == LADDER_LAUNCHED && !summary->stops));
-}
-
 static void report_attempt_failing_here(const struct agent *agent,
                                         const struct halt_summary *summary, struct concerns *all)
 {
@@ -377,6 +378,8 @@ static void report_halt_progress(const struct agent *agent, const json_t *plan,
     bool hears_others = !agent_is_follower(agent);
     if (hears_others && report_too_few_continuing(agent, plan, stops, stood_ms, all))
         return;
+    if (!stops && !is_long && does_attempt_fail_here(summary))
+        return; /* that is reported already */
     if (stops && hears_others)
         list_awaited_validators(agent, plan, who, sizeof who);
     snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"), stops || is_long ? "!" : "");

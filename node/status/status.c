@@ -36,6 +36,18 @@ static bool is_node_known_down(const struct agent *agent)
             !status_node_answers(agent));
 }
 
+/* Returns the status sentence for a validator whose signature is in the latest blocks. They can be
+ * older than the node's exit, so its answer or a later signature has to confirm them. */
+static const char *describe_signing_state(const struct agent *agent)
+{
+    if (is_node_known_down(agent))
+        return "in the set, but its node is down";
+    if (!agent->feed || status_node_answers(agent) || status_signs_without_rpc(agent))
+        return signing_sentence;
+    return agent->node.step == STEP_START ? "in the set; its node is being started"
+                                          : "in the set, but its node does not answer";
+}
+
 /* Returns the status sentence for a validator between turns. */
 static const char *describe_idle_state(const struct agent *agent,
                                        const struct validator_status *status)
@@ -49,7 +61,7 @@ static const char *describe_idle_state(const struct agent *agent,
     if (status->set == SET_SILENT)
         return "in the set, but not signing";
     if (status->set == SET_SIGNING)
-        return is_node_known_down(agent) ? "in the set, but its node is down" : signing_sentence;
+        return describe_signing_state(agent);
     return agent->core.memory.state == COORD_DONE ? "the turn is over" : "no turn is in progress";
 }
 

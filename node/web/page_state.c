@@ -32,6 +32,22 @@ void page_state_destroy(struct page_state **slot)
     *slot = NULL;
 }
 
+/* Returns a new object like this one, without the members that are null, at any depth of objects. In
+ * a merge patch null removes a member, so a state cannot have it as a value. */
+static json_t *copy_without_nulls(json_t *object)
+{
+    json_t *copy = json_object(), *value;
+    const char *key;
+    json_object_foreach(object, key, value)
+    {
+        if (json_is_object(value))
+            json_object_set_new(copy, key, copy_without_nulls(value));
+        else if (!json_is_null(value))
+            json_object_set(copy, key, value);
+    }
+    return copy;
+}
+
 /* Returns a new JSON merge patch that turns the object `from` into the object `to`. It is empty if
  * they are equal. */
 static json_t *make_merge_patch(json_t *from, json_t *to)
@@ -75,6 +91,9 @@ static char *format_event(const char *head, json_t *object)
 
 bool page_state_publish(struct page_state *page_state, json_t *state, json_t *once)
 {
+    json_t *given = state;
+    state = copy_without_nulls(given);
+    json_decref(given);
     json_t *patch = make_merge_patch(page_state->state ? page_state->state : state, state);
     bool changed = !page_state->state || json_object_size(patch) > 0;
     json_decref(page_state->state);

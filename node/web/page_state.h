@@ -10,8 +10,8 @@
  * comparison. Clients pull their updates through page_state_next_event() when they can (web.h), so
  * a slow one delays no other.
  *
- * A state must not contain null, which means "removed" in a patch. Objects are compared key by key,
- * and everything else as a whole. */
+ * Members that are null are left out of a state, since null means "removed" in a patch. Objects are
+ * compared key by key, and everything else as a whole. */
 #ifndef STAGGER_NODE_WEB_PAGE_STATE_H
 #define STAGGER_NODE_WEB_PAGE_STATE_H
 

@@ -167,10 +167,31 @@ static void test_metrics_format_and_escaping(void **unused)
     free(text);
 }
 
+/* Parts of the state come from `status --json`, which has null for what is not known. */
+static void test_null_is_left_out(void **state)
+{
+    struct page_state *board = page_state_create();
+    json_t *page = NULL, *expected = parse_json_state("{\"upgrade\":{\"rollback\":{\"b\":1}}}");
+    uint64_t mark = 0;
+    (void)state;
+    (void)page_state_publish(
+        board, parse_json_state("{\"upgrade\":{\"rollback\":{\"a\":2,\"b\":null}},\"trial\":null}"),
+        NULL);
+    assert_true(receive_board_event(board, &mark, &page));
+    (void)page_state_publish(
+        board, parse_json_state("{\"upgrade\":{\"rollback\":{\"a\":null,\"b\":1}}}"), NULL);
+    assert_true(receive_board_event(board, &mark, &page));
+    assert_true(json_equal(page, expected));
+    json_decref(expected);
+    json_decref(page);
+    page_state_destroy(&board);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_patches_add_up),
+        cmocka_unit_test(test_null_is_left_out),
         cmocka_unit_test(test_day_keeps_the_worst),
         cmocka_unit_test(test_day_of_stalls_has_room),
         cmocka_unit_test(test_metrics_format_and_escaping),

@@ -455,10 +455,14 @@ static void a_version_that_exits_does_not_go_as_planned(void **state)
     night_set_upgrade(LADDER_LAUNCHED, 0);
     assert_status_says("goes as planned", "failed");
     snprintf(night.agent->node.failure, sizeof night.agent->node.failure, "no such module");
-    for (upgrade->ends = 1; upgrade->ends <= 2; upgrade->ends++) {
-        assert_status_says("has failed to start on this host", "as planned");
-        assert_status_says("no such module", "is starting");
-    }
+    upgrade->ends = 1;
+    assert_status_says("has failed to start on this host", "as planned");
+    assert_status_says("no such module", "is starting");
+    upgrade->ends = 2;
+    assert_status_says("fails on this host, where its node keeps exiting", "as planned");
+    json_t *summary = concerns_summarize_upgrade(night.agent);
+    assert_true(json_is_false(json_object_get(summary, "ready")));
+    json_decref(summary);
     night_end();
 }
 
