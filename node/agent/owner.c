@@ -7,6 +7,7 @@
 #include "node/agent/restart.h"
 #include "node/group/group.h"
 #include "node/guard/guard.h"
+#include "node/notify/queue.h"
 #include "node/upgrade/steps.h"
 #include "node/upgrade/target.h"
 
@@ -216,10 +217,15 @@ static bool can_cancel_queued_turn(const struct coord_memory *m)
 
 void agent_say_outdated(struct agent *agent, const struct request *request)
 {
-    agent_say(agent, LEVEL_UNUSUAL,
-              "%.80s is not installed, since an upgrade has come before its turn: request it again "
-              "if it fits the upgraded chain",
-              *request->version ? request->version : "the previous version");
+    char text[MESSAGE_TEXT_MAX];
+    text_fit(text, sizeof text,
+             "%.80s is not installed, since an upgrade has come before its turn: request it again "
+             "with `stagger reboot --to` if it fits the upgraded chain",
+             *request->version ? request->version : "the previous version");
+    agent_say(agent, LEVEL_UNUSUAL, "%s", text);
+    if (agent->messages && request->owner == REQUEST_OF_OPERATOR)
+        message_queue_report_event(agent->messages, agent->self.moniker, agent->self.chain_id,
+                                   text);
 }
 
 /* Ends the queued installs of an earlier era. Their turn is cancelled, or else only restarts the node. */

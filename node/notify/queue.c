@@ -20,6 +20,9 @@
 
 /* These receivers recognize a repeated message by its id. */
 #define DEDUPLICATING (1u << RECEIVER_PAGERDUTY | 1u << RECEIVER_MATRIX)
+/* These keep an incident open until a message ends it. */
+#define KEEPING_INCIDENTS (1u << RECEIVER_PAGERDUTY)
+#define ALL_RECEIVERS UINT32_MAX
 
 /* The delivery state of one receiver. Times are from zclock_mono(). */
 struct channel {
@@ -33,7 +36,7 @@ struct message_queue {
     struct message_queue_config config;
     const char *dir;
     char output[FILE_PATH_MAX];
-    const char *moniker, *chain_id; /* within message_queue_report_changes() */
+    const char *moniker, *chain_id; /* while something is being reported */
     struct receivers receivers;
     struct sender *sender;
     struct queue_file file;
@@ -106,11 +109,11 @@ static int count_heading_words(const struct message_queue *queue, const struct m
     return brief_count_words(line, strlen(message_format_line(&heading, line, sizeof line)));
 }
 
-/* Gives a message its id, time and sender, and queues it for the receivers that get its kind, if
- * any. The id of the first message about a problem is kept in `reported`, and later ones refer to
- * it. */
+/* Gives a message its id, time and sender, and queues it for those receivers `among` these that get
+ * its kind, if any. The id of the first message about a problem is kept in `reported`, and later
+ * ones refer to it. */
 static void enqueue_message(struct message_queue *queue, struct message *message,
-                            struct reported_concern *reported)
+                            struct reported_concern *reported, uint32_t among)
 {
     struct queue_file *file = &queue->file;
     message->time_ms = zclock_time();
@@ -121,13 +124,26 @@ static void enqueue_message(struct message_queue *queue, struct message *message
     snprintf(message->moniker, sizeof message->moniker, "%s", queue->moniker);
     snprintf(message->chain_id, sizeof message->chain_id, "%s", queue->chain_id);
     message_sanitize(message);
-    uint32_t due = receivers_select_for_message(&queue->receivers, message);
+    uint32_t due = receivers_select_for_message(&queue->receivers, message) & among;
     if (due == 0)
         return;
     drop_oldest_if_full(queue);
     struct queued_message *queued = file->queue[file->count++] = malloc(sizeof *queued);
     assert(queued);
     *queued = (struct queued_message){.message = *message, .due = due};
+}
+
+/* Queues the message about a problem's start. A single event also gets its end, but only for a
+ * receiver that has opened an incident (N4). */
+static void enqueue_beginning(struct message_queue *queue, struct message *message,
+                              struct reported_concern *reported)
+{
+    enqueue_message(queue, message, reported, ALL_RECEIVERS);
+    uint32_t opened = receivers_select_for_message(&queue->receivers, message) & KEEPING_INCIDENTS;
+    if (!reported->once || opened == 0)
+        return;
+    struct message end = {.kind = message->kind, .level = MESSAGE_INFO, .over = true};
+    enqueue_message(queue, &end, reported, opened);
 }
 
 /* Returns the oldest queued message that can be sent to this receiver now, or NULL. Lowers *wait_ms
@@ -310,7 +326,7 @@ static bool report_begin_if_due(struct message_queue *queue, const struct concer
     brief_move_command_up(message.text, &concern->remedy,
                           BRIEF_WORDS_MAX - count_heading_words(queue, &message),
                           "`stagger status`");
-    enqueue_message(queue, &message, reported);
+    enqueue_beginning(queue, &message, reported);
     return true;
 }
 
@@ -328,7 +344,7 @@ static bool report_end_if_due(struct message_queue *queue, struct reported_conce
     if (now_ms - reported->gone_ms < MESSAGE_SETTLE_MS)
         return false;
     (void)queue->config.ended(queue->config.owner, reported->kind, reported->about, message.text);
-    enqueue_message(queue, &message, reported);
+    enqueue_message(queue, &message, reported, ALL_RECEIVERS);
     return true;
 }
 
@@ -358,6 +374,19 @@ void message_queue_report_changes(struct message_queue *queue, const char *monik
         send_due_messages(queue);
     } else
         sender_close_if_idle(queue->sender); /* even between retries, as TLS keeps 3 MB */
+}
+
+void message_queue_report_event(struct message_queue *queue, const char *moniker,
+                                const char *chain_id, const char *text)
+{
+    struct reported_concern event = {.kind = MESSAGE_CARE, .once = true};
+    struct message message = {.kind = event.kind, .level = MESSAGE_WARNING};
+    queue->moniker = moniker;
+    queue->chain_id = chain_id;
+    text_fit(message.text, sizeof message.text, "%s", text);
+    enqueue_beginning(queue, &message, &event);
+    save_queue(queue);
+    send_due_messages(queue);
 }
 
 bool message_queue_explain_failure(const struct message_queue *queue, char *text, size_t size)

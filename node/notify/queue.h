@@ -16,7 +16,9 @@
  *      is accepted at once: until then the key or the URL might be wrong.
  *   N3 A concern that becomes more urgent is reported again, as the same case. One that becomes
  *      less urgent is not.
- *   N4 Nothing here blocks, and nothing here decides anything for the agent.
+ *   N4 Every incident that is opened at PagerDuty is resolved. That of a single event, which has no
+ *      end, is resolved at once.
+ *   N5 Nothing here blocks, and nothing here decides anything for the agent.
  */
 #ifndef STAGGER_NODE_NOTIFY_QUEUE_H
 #define STAGGER_NODE_NOTIFY_QUEUE_H
@@ -57,6 +59,10 @@ void message_queue_report_changes(struct message_queue *queue, const char *monik
 
 /* Returns the receivers as they were read when the queue was created. */
 const struct receivers *message_queue_get_receivers(const struct message_queue *queue);
+
+/* Sends one warning of the kind `care` about something that has happened, and leaves no concern. */
+void message_queue_report_event(struct message_queue *queue, const char *moniker,
+                                const char *chain_id, const char *text);
 
 /* Returns the delay before a retry: the doubled backoff, or the receiver's `asked_ms` if that is
  * longer. *pause_ms holds the backoff, and is 0 at first. */
