@@ -78,6 +78,7 @@ add_library(stagger_node STATIC
     agent/step.c
     agent/undo.c
     agent/wait.c
+    agent/wait_step.c
     agent/web.c
     backup/backup.c
     backup/backup_run.c
@@ -468,6 +469,7 @@ add_library(stagger_node STATIC
     status/estimate.c
     status/follower.c
     status/jail.c
+    status/planned.c
     status/status.c
     "${example_table}"
     "${page_table}"

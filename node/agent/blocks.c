@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "node/agent/internal.h"
+#include "node/status/planned.h"
 #include "node/agent/page.h"
 #include "node/agent/peers.h"
 #include "node/guard/guard.h"
@@ -67,8 +68,10 @@ static void on_resulted(void *owner, const struct view *view, const struct view_
 static void on_note(void *owner, const char *line)
 {
     struct agent *agent = owner;
+    const char *own = rpc_endpoint_url(agent->rpc, 0);
+    bool is_planned = strncmp(line, own, strlen(own)) == 0 && planned_explains_absence(agent);
     if (agent->follow.ready)
-        agent_say(agent, LEVEL_UNUSUAL, "%s", line);
+        agent_say(agent, is_planned ? LEVEL_INFO : LEVEL_UNUSUAL, "%s", line);
     else
         agent_wait_for(agent, "%s", line);
 }

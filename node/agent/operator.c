@@ -5,6 +5,7 @@
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
 #include "node/agent/restart.h"
+#include "node/agent/wait_step.h"
 #include "node/group/group.h"
 #include "node/base/identity.h"
 #include "node/base/json_value.h"
@@ -159,6 +160,7 @@ static void answer(struct agent *agent, struct control_client *client,
         return;
     }
     json_object_set_new(object, "more", json_true());
+    json_set(object, "step", json_string("")); /* the waiter's first news names it */
     control_more(client, object);
     agent_wait(agent, (struct agent_waiter){.client = client,
                                             .goal = request->goal,
@@ -451,8 +453,8 @@ static json_t *release_key(struct agent *agent, struct control_client *client,
 static void await_quiet_key(struct agent *agent, struct control_client *client,
                             const struct agent_request *request)
 {
-    control_more(client, json_pack("{s:b, s:b, s:s}", "ok", 1, "more", 1, "text",
-                                   "waiting for ten blocks without the other host's signature"));
+    control_more(client,
+                 json_pack("{s:b, s:b, s:s}", "ok", 1, "more", 1, "text", WAIT_FOR_QUIET_KEY));
     agent_wait(agent, (struct agent_waiter){.client = client,
                                             .releases_since = agent_now(),
                                             .is_forced = request->force});

@@ -4,6 +4,7 @@
 
 #include "node/agent/desk.h"
 #include "node/agent/restart.h"
+#include "node/agent/wait_step.h"
 #include "node/base/json_value.h"
 #include "node/rollcall/rollcall.h"
 #include "node/status/follower.h"
@@ -175,8 +176,9 @@ static struct agent_shown shown_now(const struct agent *agent)
     struct agent_shown now = {.said_count = agent->log.line_count,
                               .head = view ? view_head(view).n : 0,
                               .rollcall_changes = rollcall_count_changes(agent->rollcall)};
-    snprintf(now.line, sizeof now.line, "%d %d %d %d %s", (int)agent->follow.stage, (int)m->state,
-             (int)m->step, agent->node.percent, stand.why.code ? stand.why.sentence : "");
+    snprintf(now.line, sizeof now.line, "%d %d %d %d %d %s", (int)agent->follow.stage,
+             (int)m->state, (int)m->step, (int)agent->node.step, agent->node.percent,
+             stand.why.code ? stand.why.sentence : "");
     const struct status_estimate estimate = status_estimate_wait(agent, &stand);
     now.due_ms = estimate.known ? agent_now().ms + estimate.in_ms : 0;
     return now;
@@ -206,6 +208,7 @@ static json_t *news_of(const struct agent *agent, const struct agent_waiter *wai
     const struct validator_status stand = status_compute(agent);
     json_t *object = status_build_json(agent, &stand);
     json_object_set_new(object, "ok", json_true());
+    wait_step_add_json(agent, waiter, &stand, object);
     return object;
 }
 

@@ -273,9 +273,12 @@ static enum command_status hear_all(const struct control_talk *talk, int descrip
         }
         bool last = !in_bool(object, "more");
         enum command_status status = status_of(object);
+        bool names = talk->names && *who;
+        if (names && !last) /* before the steps, and not among them */
+            print_line(stdout, "answered by %s", who);
         hear(talk, object, last);
         json_decref(object);
-        if (talk->names && *who && (status == COMMAND_DONE || !last))
+        if (names && last && status == COMMAND_DONE)
             print_line(stdout, "answered by %s", who);
         who = "";
         if (ferror(stdout))

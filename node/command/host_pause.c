@@ -81,6 +81,8 @@ static const char *find_obstacle(const json_t *answer)
     const char *why = in_text(json_object_get(answer, "why"), "sentence");
     if (*in_text(answer, "text"))
         return in_text(answer, "text");
+    if (*in_text(answer, "step") && !in_bool(answer, "hindered"))
+        return in_text(answer, "step");
     return *why ? why : in_text(answer, "state_sentence");
 }
 

@@ -20,6 +20,7 @@
 #define TIMEOUT_MAX_MS (INT64_C(365) * 86400 * 1000)
 #define PACKAGES_MS 1000
 #define MOVED_MS 60000 /* a time that is told again */
+#define CLOCK_AT 11    /* where the hour is in "2026-12-22T07:00:30Z" */
 #define REASON_MAX 199 /* bytes; the agent keeps as much */
 
 struct wishes {
@@ -98,7 +99,7 @@ static const struct command_option options[] = {
      "end the maintenance by itself after this host has rebooted: `stagger pause "
      "--until-boot --reason TEXT --wait && reboot`",
      offsetof(struct wishes, until_boot), .only = PAUSE},
-    {"wait", NULL, "wait until it is done, and show progress; exit status 4 if it fails",
+    {"wait", NULL, "wait until it is done, and show each step; exit status 4 if it fails",
      offsetof(struct wishes, wait), .only = PAUSE | UNPAUSE | REBOOT | ROLLBACK},
     {"force", NULL, "pause now, without a permit; still refused if it would stop the chain",
      offsetof(struct wishes, force), .only = PAUSE},
@@ -129,6 +130,8 @@ struct teller {
     bool turn;      /* the command asks for one: why it does not come is worth a line */
     json_t *told;   /* the obstacles so far, as its keys */
     int64_t due_ms; /* the time that was told last */
+    bool waits; /* it prints one line for each step, and of the agent's log only what is unusual */
+    char step[FAULT_MAX]; /* the one that was told last */
 };
 
 /* By more than whoever waits would mind. */
@@ -175,7 +178,9 @@ static void tell_said(struct teller *teller, const json_t *object)
     for (size_t i = 0; i < json_array_size(said); i++) {
         const char *text = in_text(json_array_get(said, i), "text"),
                    *obstacle = control_find_obstacle(text);
-        if (is_needless(teller, object, text))
+        const char *level = in_text(json_array_get(said, i), "level");
+        bool is_routine = strcmp(level, "debug") == 0 || strcmp(level, "info") == 0;
+        if (is_needless(teller, object, text) || (teller->waits && is_routine))
             continue;
         if (!obstacle || (!has_why && note_obstacle(teller, obstacle)))
             print_line(stdout, "%s", text);
@@ -192,6 +197,30 @@ static void tell_why(struct teller *teller, const json_t *object)
         print_estimate(stdout, "  ", object);
 }
 
+/* Prints the step if it is new or the turn's time has moved, and each new obstacle. An agent of an earlier
+ * release names no steps, so its state and all of its reasons serve. */
+static void tell_step(struct teller *teller, const json_t *object)
+{
+    const json_t *estimate = json_object_get(object, "estimate");
+    bool has_steps = json_object_get(object, "step") != NULL;
+    const char *step = in_text(object, has_steps ? "step" : "state_sentence");
+    const char *why = in_text(json_object_get(object, "why"), "sentence"),
+               *at = in_text(estimate, "at");
+    char about[ABOUT_MAX];
+    if (!*step)
+        return;
+    bool is_turn_timed = strcmp(in_text(estimate, "what"), "turn") == 0 && strlen(at) > CLOCK_AT;
+    bool is_new = strcmp(step, teller->step) != 0;
+    text_fit(teller->step, sizeof teller->step, "%s", step);
+    if (is_turn_timed && is_due_anew(teller, object))
+        print_line(stdout, "%s, in %s, at %.5s UTC", step,
+                   about_ms(in_number(estimate, "in_ms"), about), at + CLOCK_AT);
+    else if (is_new)
+        print_line(stdout, "%s", step);
+    if ((!has_steps || in_bool(object, "hindered")) && note_obstacle(teller, why))
+        print_line(stdout, "not yet: %s", why);
+}
+
 static void tell_more(void *owner, const json_t *object)
 {
     struct teller *teller = owner;
@@ -201,6 +230,10 @@ static void tell_more(void *owner, const json_t *object)
     if (*in_text(object, "note"))
         stderr_say(teller->command, "warning: %s", in_text(object, "note"));
     tell_said(teller, object);
+    if (teller->waits) {
+        tell_step(teller, object);
+        return;
+    }
     if (!teller->begun && json_array_size(json_object_get(object, "said")) == 0 &&
         *in_text(object, "state_sentence"))
         print_line(stdout, "now: %s", in_text(object, "state_sentence"));
@@ -347,7 +380,9 @@ static int say(struct command_call *call)
     const char *wrong = missing(command->bit, wishes);
     bool turn = command->bit & (PAUSE | REBOOT | ROLLBACK | WAIT),
          boots = wishes->until_boot && wishes->wait;
-    struct teller teller = {.command = command->name, .turn = turn || wishes->wait};
+    struct teller teller = {.command = command->name,
+                            .turn = turn || wishes->wait,
+                            .waits = wishes->wait || command->bit == WAIT};
     const struct control_talk talk = {
         .command = command->name,
         .settings = call->settings,

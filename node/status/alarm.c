@@ -9,6 +9,7 @@
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
 #include "node/home/places.h"
+#include "node/status/planned.h"
 #include "node/status/status.h"
 #include "node/upgrade/upgrade.h"
 #include "proto/base/input.h"
@@ -204,7 +205,8 @@ static void add_turn_facts(struct agent *agent, struct alarm_facts *facts)
         end_excuse(agent, &agent->alarm.turn, TURN_FILE);
         return;
     }
-    facts->turn_ms = continue_excuse(agent, &agent->alarm.turn, TURN_FILE);
+    facts->turn_ms =
+        planned_measure_work_ms(agent, continue_excuse(agent, &agent->alarm.turn, TURN_FILE));
     facts->planned_ms = memory->expected_ms + AROUND_BLOCKS * facts->pace_ms;
 }
 

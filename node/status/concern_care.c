@@ -6,6 +6,7 @@
 #include "node/home/free_space.h"
 #include "node/state/damage.h"
 #include "node/status/concern.h"
+#include "node/status/planned.h"
 #include "node/status/status.h"
 #include "node/upgrade/missed_fork.h"
 #include "node/web/web.h"
@@ -18,8 +19,14 @@ static struct concern *add_minor_concern(struct concerns *all, const char *about
     return concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, about, 0, "%s", text);
 }
 
+static bool is_endpoint_absent(enum chain_verdict verdict)
+{
+    return verdict == CHAIN_SILENT || verdict == CHAIN_LAGS;
+}
+
 /* Reports the warnings from the periodic comparison of endpoints. Whether the own node answers
- * and is in sync is left to the feed, which knows better. */
+ * and is in sync is left to the feed, which knows better. A different node can be in a turn of its
+ * own, so its absence is notified only after the time that a turn is expected to take. */
 static void check_endpoints(const struct agent *agent, struct concerns *all)
 {
     const char *line;
@@ -28,8 +35,9 @@ static void check_endpoints(const struct agent *agent, struct concerns *all)
     bool has_moved = verdict == CHAIN_FOREIGN && agent->self.known &&
                      strcmp(own->status.chain_id, agent->self.chain_id) != 0 &&
                      concern_has_node_error(all);
-    bool outdated = (agent->feed || concern_has_error(all, MESSAGE_NODE)) &&
-                    (verdict == CHAIN_SILENT || verdict == CHAIN_LAGS);
+    bool outdated =
+        is_endpoint_absent(verdict) &&
+        (agent->feed || concern_has_error(all, MESSAGE_NODE) || planned_explains_absence(agent));
     uint32_t endpoint;
     for (uint32_t i = 0; (line = chain_warning(agent->chain, i, &endpoint)); i++) {
         const char *url = rpc_endpoint_url(agent->rpc, endpoint);
@@ -41,10 +49,14 @@ static void check_endpoints(const struct agent *agent, struct concerns *all)
             continue; /* it may be of the chain that the upgrade begins */
         if (has_moved && strcmp(witness->status.chain_id, own->status.chain_id) == 0)
             continue; /* the node's concern says what to do, which is not to remove it */
-        if (endpoint > 0 || !outdated)
+        if (endpoint == 0 && outdated)
+            continue;
+        struct concern *concern =
             concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, url, 0, "%s, %s, has a problem: %s",
                         url, endpoint > 0 ? "a node of chain.others" : "this validator's own node",
                         line + (named ? length + 2 : 0));
+        if (concern && endpoint > 0 && is_endpoint_absent(witness->verdict))
+            concern->settle_ms = settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
     }
 }
 

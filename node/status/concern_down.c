@@ -1,11 +1,12 @@
-/* Detects that the node is down although it should run. That is an emergency, whoever was
- * working on it, until the node answers again. */
+/* Detects that the node is down although it should run. That is an emergency until the node answers
+ * again, unless planned work explains it (planned.h). */
 #include <inttypes.h>
 
 #include "node/feed/turns.h"
 #include "node/driver/remedy.h"
 #include "node/home/node_user.h"
 #include "node/status/concern.h"
+#include "node/status/planned.h"
 #include "node/status/status.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
@@ -242,7 +243,8 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct advi
     bool out = agent->turn.started && state >= COORD_PAUSED && state <= COORD_UNPAUSING;
     if (!*trouble && guard_is_crashing(agent))
         trouble = agent->guard.cause.last_exit;
-    if (!is_meant_to_run(agent) || ((lasts || !*trouble) && !is_node_down(agent)))
+    if (!is_meant_to_run(agent) || planned_explains_absence(agent) ||
+        ((lasts || !*trouble) && !is_node_down(agent)))
         return false;
     if (*trouble && !agent->node.halted && advise_on_roots_data(agent, advice))
         return true;

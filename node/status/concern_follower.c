@@ -7,6 +7,7 @@
 #include "node/guard/guard.h"
 #include "node/state/role.h"
 #include "node/status/follower.h"
+#include "node/status/planned.h"
 
 #define CATCH_UP_MS 60000 /* that a turn takes in addition to its work */
 #define SETTLE_MS 30000   /* a short lag is not worth a message */
@@ -62,7 +63,7 @@ static void check_follower_turn(const struct agent *agent, struct concerns *all)
     int64_t took_ms = agent->role.turn_ms > 0 ? zclock_mono() - agent->role.turn_ms : 0;
     bool awaits_stop = m->step == STEP_STOP && agent->node.lapsed_ms > 0;
     char took[INPUT_DURATION_MAX], meant[INPUT_DURATION_MAX];
-    if (took_ms <= m->expected_ms + CATCH_UP_MS || awaits_stop)
+    if (planned_measure_work_ms(agent, took_ms) <= m->expected_ms + CATCH_UP_MS || awaits_stop)
         return;
     struct advice next = remedy_advise(SHELL_LINE("stagger", "unpause"), " ends it");
     if (!coord_in_maintenance(m))
@@ -90,7 +91,7 @@ static void check_follower_sync(const struct agent *agent, struct concerns *all)
     const struct advice log = remedy_advise_log(agent->settings);
     uint64_t own = agent->guard.progress.height, head = guard_chain_height(agent);
     char state[100] = "does not answer";
-    if (follower_is_in_sync(agent))
+    if (follower_is_in_sync(agent) || planned_explains_absence(agent))
         return;
     if (status_node_answers(agent) && head > own)
         snprintf(state, sizeof state, "is at block %" PRIu64 ", %" PRIu64 " behind the chain", own,

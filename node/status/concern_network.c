@@ -6,6 +6,7 @@
 #include "node/driver/remedy.h"
 #include "node/rollcall/rollcall.h"
 #include "node/status/concern.h"
+#include "node/status/planned.h"
 #include "node/status/status.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
@@ -165,14 +166,22 @@ static bool awaits_witnesses(const struct agent *agent)
            find_height_ahead(agent, view_head(agent_view(agent)).n) == 0;
 }
 
-/* Adds a concern if no new blocks come, unless a planned halt or a failure of the node explains
- * that. */
+/* Returns whether no new blocks are seen only because the node is on its way back from planned work. */
+static bool is_node_returning(const struct agent *agent)
+{
+    bool is_behind = agent->guard.progress.catches_up || !guard_is_node_stalled(agent) ||
+                     find_height_ahead(agent, view_head(agent_view(agent)).n) > 0;
+    return is_behind && planned_explains_absence(agent) && !guard_is_halt_proven(agent);
+}
+
+/* Adds a concern if no new blocks come, unless a planned halt, planned work or a failure of the node
+ * explains that. */
 static void check_block_production(const struct agent *agent, struct concerns *all)
 {
     int64_t silent_ms = agent->follow.ready ? measure_silence_ms(agent) : 0;
     bool tells = !agent->follow.halted && status_node_answers(agent);
     concern_mark_known(all, MESSAGE_HALTED, agent->follow.ready && tells && silent_ms == 0);
-    if (silent_ms > 0 && tells && !awaits_witnesses(agent) &&
+    if (silent_ms > 0 && tells && !awaits_witnesses(agent) && !is_node_returning(agent) &&
         (!concern_has_node_error(all) || status_is_hash_disputed(agent)))
         report_no_blocks(agent, agent_now().ms - silent_ms, all);
 }

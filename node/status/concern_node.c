@@ -10,6 +10,7 @@
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/status/concern.h"
+#include "node/status/planned.h"
 #include "node/status/status.h"
 #include "proto/base/encoding.h"
 #include "proto/base/input.h"
@@ -179,7 +180,7 @@ static void check_node_lag(const struct agent *agent, const struct feed_own *own
                            release.remedy);
     } else if (lags && *missed) {
         report_missed_upgrade(agent, missed, false, all);
-    } else if (lags) {
+    } else if (lags && !planned_explains_absence(agent)) {
         report_node_lag(agent, own->latest.n, head, silent, all);
     }
 }
@@ -359,10 +360,14 @@ static bool has_logged_failure(const struct agent *agent)
 }
 
 /* Returns the problem that keeps the agent from working, or "". While it reads blocks, one counts
- * only after it has lasted or kept returning for GONE_MS, because more blocks might follow. */
+ * only after it has lasted or kept returning for GONE_MS, because more blocks might follow. An
+ * agent that is started during planned work can have no node to read blocks from. */
 static const char *find_agent_trouble(const struct agent *agent)
 {
     const struct agent_log *log = &agent->log;
+    bool lacks_node = !status_node_answers(agent) || agent->guard.progress.catches_up;
+    if (!agent->follow.ready && lacks_node && planned_explains_absence(agent))
+        return "";
     if (agent->follow.stage != AGENT_READING)
         return log->progresses ? "" : log->waiting_for;
     return agent_measure_trouble_ms(agent) > GONE_MS ? log->trouble : "";

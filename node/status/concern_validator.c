@@ -6,20 +6,19 @@
 #include "node/driver/remedy.h"
 #include "node/runtime/services.h"
 #include "node/status/concern.h"
+#include "node/status/planned.h"
 #include "node/status/status.h"
 #include "node/upgrade/upgrade.h"
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
 #include "node/guard/guard.h"
 
-#define SILENT_MS 15000  /* the blocks that a restart costs are not reported */
-#define SETTLE_MS 30000  /* nor are those before a new version's first signature */
-#define NEAR_JAIL 4      /* jail is near when one in so many of the forgiven blocks is left */
-#define RATE_BLOCKS 24   /* fewer blocks than these show no rate */
-#define MISSED_SHARE 10  /* missing one in so many of the view's blocks is reported, */
-#define MISSED_LATELY 8  /* if one of so many latest blocks is among them */
-#define AROUND_BLOCKS 12 /* that a turn takes in addition to its work */
-#define AROUND_MS 5000
+#define SILENT_MS 15000 /* the blocks that a restart costs are not reported */
+#define SETTLE_MS 30000 /* nor are those before a new version's first signature */
+#define NEAR_JAIL 4     /* jail is near when one in so many of the forgiven blocks is left */
+#define RATE_BLOCKS 24  /* fewer blocks than these show no rate */
+#define MISSED_SHARE 10 /* missing one in so many of the view's blocks is reported, */
+#define MISSED_LATELY 8 /* if one of so many latest blocks is among them */
 #define RETURN_MS 60000
 #define MINUTE_MS 60000
 #define DAY_CHARS 10 /* "2026-12-22" */
@@ -32,24 +31,15 @@ static bool is_turn_in_progress(const struct agent *agent)
 
 /* --- membership in the set --- */
 
-/* Advises undoing a version on trial if it misses blocks. Those before its first signature do
- * not count. */
-static struct advice advise_on_missed_blocks(const struct agent *agent)
-{
-    return agent->guard.trial.evidence.misses > 0 ? advise_undo(agent)
-                                                  : (struct advice){.text = ""};
-}
-
-/* Explains where to look if the validator misses blocks, and what to do if it signs none
- * `at_all`. */
-static struct advice explain_missing_signatures(const struct agent *agent, bool at_all)
+/* Explains where to look if the validator misses blocks, or signs none `at_all`. `mend` is what
+ * might help, and can be empty if it signs some. */
+static struct advice explain_missing_signatures(const struct agent *agent, bool at_all,
+                                                struct advice mend)
 {
     const struct feed_own *own = agent_get_own_node(agent);
     const struct advice log = remedy_advise_log(agent->settings);
     uint64_t head = guard_chain_height(agent);
     bool is_behind = own->ours && own->latest.n + CONCERN_BEHIND_BLOCKS < head;
-    const struct advice mend =
-        at_all ? advise_on_no_signature(agent) : advise_on_missed_blocks(agent);
     struct advice why = {.remedy = shell_has_command(&mend.remedy) && !is_behind ? mend.remedy
                                                                                  : log.remedy};
     char peers[STATUS_PEERS_MAX];
@@ -86,7 +76,8 @@ static const char *format_clock_time(int64_t at_ms, char text[TURNS_TIME_MAX])
 static void report_not_signing(const struct agent *agent, enum message_kind kind,
                                struct instant since, struct concerns *all)
 {
-    const struct advice why = explain_missing_signatures(agent, true);
+    const struct advice why =
+        explain_missing_signatures(agent, true, advise_on_no_signature(agent));
     char time[TURNS_TIME_MAX];
     struct concern *concern = concern_add(all, kind, MESSAGE_CRITICAL, "", since.ms, "%s", "");
     if (!concern)
@@ -127,20 +118,12 @@ static int64_t measure_time_out_of_set(const struct agent *agent)
     return since_ms > 0 && since_ms < now_ms ? now_ms - since_ms : 0;
 }
 
-/* Returns the expected time of the work, plus that for leaving the set and returning. */
-static int64_t compute_planned_turn_ms(const struct agent *agent)
-{
-    int64_t expected_ms = agent->core.memory.expected_ms;
-    if (expected_ms <= 0)
-        expected_ms = settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
-    return expected_ms + AROUND_BLOCKS * agent_block_ms(agent) + AROUND_MS;
-}
-
 /* Returns whether the validator has been paused for its turn for longer than planned. */
 static bool is_turn_overdue(const struct agent *agent)
 {
     return is_paused_for_turn(agent) &&
-           measure_time_out_of_set(agent) > compute_planned_turn_ms(agent);
+           planned_measure_work_ms(agent, measure_time_out_of_set(agent)) >
+               planned_get_turn_ms(agent);
 }
 
 /* Returns whether the validator returned to the set less than a minute ago, and its turn waits for
@@ -256,7 +239,7 @@ static void check_turn_downtime(const struct agent *agent, struct concerns *all)
         concern_add(all, MESSAGE_SIGNING, MESSAGE_ERROR, "", 0,
                     "runtime.signs_on says that others sign while this node is down, but blocks "
                     "lack the signature: correct it, so that the next restart waits for its turn");
-    if (away_ms > compute_planned_turn_ms(agent))
+    if (planned_measure_work_ms(agent, away_ms) > planned_get_turn_ms(agent))
         report_overdue_turn(agent, all, away_ms);
 }
 
@@ -431,8 +414,9 @@ struct missed {
     uint32_t longest; /* the length of the longest run */
 };
 
-/* Counts the validator's missed blocks among the latest ones in the view. */
-static struct missed count_missed_blocks(const struct agent *agent)
+/* Counts the validator's missed blocks among the latest ones in the view. Those up to `excused`
+ * count as signed. */
+static struct missed count_missed_blocks(const struct agent *agent, struct height excused)
 {
     const struct view *view = agent_view(agent);
     struct missed missed = {0};
@@ -441,7 +425,7 @@ static struct missed count_missed_blocks(const struct agent *agent)
     uint32_t run = 0;
     for (uint32_t i = 0; i + 2 < VIEW_BLOCKS_KEPT && view_pulse(view, h); i++, h.n--) {
         char sign = turns_sign(view, agent->core.self, h);
-        bool signs = sign == '1';
+        bool signs = sign == '1' || h.n <= excused.n;
         if (sign == '.' || h.n < agent->follow.signatures_from.n)
             break;
         missed.blocks++;
@@ -469,17 +453,26 @@ static bool is_bound_for_jail(const struct agent *agent, const struct missed *mi
             missed->count * limit->window > missed->blocks * forgiven);
 }
 
+/* Advises undoing a version on trial if it misses blocks again and again. */
+static struct advice advise_on_missed_blocks(const struct agent *agent, const struct missed *missed)
+{
+    return agent->guard.trial.evidence.misses > 0 && missed->times > 1
+               ? advise_undo(agent)
+               : (struct advice){.text = ""};
+}
+
 /* Reports a validator that misses blocks repeatedly or is bound for jail. A single outage that
- * is over is not reported. */
+ * is over is not reported, nor are the blocks that a turn has cost. */
 static void check_missed_blocks(const struct agent *agent, struct concerns *all)
 {
-    const struct missed missed = count_missed_blocks(agent);
+    const struct missed missed = count_missed_blocks(agent, planned_find_last_block(agent));
     bool is_urgent = is_bound_for_jail(agent, &missed);
     char jail[80] = "";
     if (!is_urgent && (missed.lately == 0 || missed.times <= 1 ||
                        (missed.count - missed.longest) * MISSED_SHARE < missed.blocks))
         return;
-    const struct advice why = explain_missing_signatures(agent, false);
+    const struct advice why =
+        explain_missing_signatures(agent, false, advise_on_missed_blocks(agent, &missed));
     if (is_urgent)
         snprintf(jail, sizeof jail, ", and the chain jails it after %" PRId64 " more",
                  agent_misses_left(agent));
@@ -537,10 +530,12 @@ static void check_jail_distance(const struct agent *agent, struct concerns *all)
     if (limit->window == 0 || !agent_is_ready(agent) || !agent_in_set(agent) ||
         has_critical_concern(all) || guard_judge_chain(agent) == VERDICT_CHAIN_HALTED)
         return;
-    bool is_stopped = agent_is_away(agent) && !status_node_answers(agent) &&
+    /* The view lacks the missed blocks if the absent node is its only source. */
+    bool is_stopped = ((agent_is_away(agent) && !status_node_answers(agent)) ||
+                       agent->core.memory.state == COORD_SYNCING) &&
                       !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
     int64_t jail_ms = status_get_time_to_jail_ms(agent);
-    if ((!is_stopped && count_missed_blocks(agent).lately == 0) ||
+    if ((!is_stopped && count_missed_blocks(agent, HEIGHT_NONE).lately == 0) ||
         jail_ms > (int64_t)(limit->window - limit->must) * agent_pace_ms(agent) / NEAR_JAIL)
         return;
     const struct advice next =

@@ -58,6 +58,7 @@ stagger_pytest(test_upgrade_single_validator long 1800 test_upgrade_single_valid
 # --- nodes that are not validators ---
 
 stagger_pytest(test_follower long 1200 test_follower.py)
+stagger_pytest(test_planned_work long 900 test_planned_work.py ON_CLOCK)
 
 # --- groups ---
 

@@ -238,7 +238,8 @@ class Commands(unittest.TestCase):
         self.assertLess(status["estimate"]["in_ms"], 25000)
         self.good("ok-to-stop")
         self.assertIn("can stop the node", self.good("pause", "--reason", "again").out)  # it is so already
-        self.assertIn("in the set", self.good("unpause", "--wait", "--timeout", "60s").out)
+        self.assertEqual(self.good("unpause", "--wait", "--timeout", "60s").out.splitlines()[1:], [
+            "waiting for the node to catch up with the chain", "returning to the validator set", "waiting for the validator's signature", "in the set"])
         ours = self.place.on_chain()
         self.assertEqual([ours["status"], ours["in_set"]], ["ACTIVE", True])
         self.refused(REFUSED, "nothing to unpause", "unpause", "--wait")
@@ -305,8 +306,8 @@ class Commands(unittest.TestCase):
     def test_a_pause_that_has_to_wait(self):
         self.good("hold")
         waiting = self.place.background("pause", "--reason", "disk", "--wait")
-        line = waiting.stdout.readline()
-        self.assertIn("the operator's command: pause", line)
+        lines = [waiting.stdout.readline() for _ in range(3)]
+        self.assertRegex("".join(lines), "^answered by .*\nwaiting for a turn\nnot yet: turns are on hold")
         status = self.place.status()
         self.assertEqual([status["errand"], status["why"]["code"]], ["maintenance", "hold"])
         self.assertEqual(status["estimate"]["known"], False)
@@ -320,6 +321,7 @@ class Commands(unittest.TestCase):
         open(self.place.file("did"), "w").close()
         done = self.good("reboot", "--to", "v2", "--wait", "--timeout", "90s")
         self.assertIn("restarted, and in the set again", done.out)
+        self.assertIn("leaving the validator set\nstopping the node\ninstalling v2\nstarting the node\n", done.out)
         with open(self.place.file("did")) as file:
             lines = file.read().splitlines()
         self.assertEqual([line.split()[0] for line in lines], ["stop", "reinit", "start"])

@@ -39,7 +39,7 @@ static struct settings *settings;
 static struct query_record records[MEMBERS];
 static struct feed_validator seen[MEMBERS];
 static struct sender_config sender;
-static bool is_sending; /* a message awaits its answer */
+static bool is_sending, is_paging; /* a message awaits the answer of the webhook; of PagerDuty */
 static json_t *page;
 static char *body;          /* the body of the latest HTTP answer */
 static char placeholder[8]; /* what the pointers to fake objects point to */
@@ -230,7 +230,7 @@ STAND_IN(struct sender *, sender_create, const struct sender_config *config)
 
 STAND_IN(void, sender_destroy, struct sender **own)
 {
-    is_sending = false;
+    is_sending = is_paging = false;
     *own = NULL;
 }
 
@@ -248,8 +248,14 @@ STAND_IN(void, sender_start_delivery, struct sender *own, enum receiver_type sha
          const struct message *message)
 {
     (void)own;
-    assert_int_equal(shape, RECEIVER_WEBHOOK);
     sender.sending(sender.owner, shape);
+    if (shape == RECEIVER_PAGERDUTY) {
+        assert_true(night.paged_count < NIGHT_SENT_MAX);
+        night.paged[night.paged_count++] = *message;
+        is_paging = true;
+        return;
+    }
+    assert_int_equal(shape, RECEIVER_WEBHOOK);
     is_sending = true;
     if (night.receiver_refuses)
         return;
@@ -262,6 +268,10 @@ STAND_IN(void, sender_start_delivery, struct sender *own, enum receiver_type sha
 static void answer_messages(void)
 {
     struct sender_result answer = {.outcome = SENDER_DELIVERED};
+    while (is_paging) {
+        is_paging = false;
+        sender.done(sender.owner, RECEIVER_PAGERDUTY, &answer);
+    }
     if (night.receiver_refuses)
         answer = (struct sender_result){.outcome = SENDER_RETRY, .text = "HTTP 503"};
     for (; is_sending;) {

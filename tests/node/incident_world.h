@@ -47,6 +47,9 @@ struct night_world {
     /* The messages that were sent, in order. */
     struct message sent[NIGHT_SENT_MAX];
     uint32_t sent_count;
+    /* The same for PagerDuty, if a test has configured it. */
+    struct message paged[NIGHT_SENT_MAX];
+    uint32_t paged_count;
 };
 
 extern struct night_world night;

@@ -222,6 +222,54 @@ static void only_its_own_misses_advise_against_a_version(void **state)
     assert_non_null(strstr(find_concern(MESSAGE_SIGNING).text, "restores the previous version"));
 }
 
+static void miss_blocks_and_sign(uint32_t missed, uint32_t signs)
+{
+    desk_world.silent[US] = true;
+    desk_blocks(missed);
+    desk_world.silent[US] = false;
+    desk_blocks(signs);
+}
+
+/* Two turns, of which the second misses three more blocks after its node is in sync. */
+static void miss_blocks_in_two_turns(void)
+{
+    miss_blocks_and_sign(12, 5);
+    miss_blocks_and_sign(15, 2);
+    desk_agent->core.memory.entered = height_before(view_head(agent_view(desk_agent)), 5);
+    begin_trial();
+    desk_agent->guard.trial.evidence.misses = 3;
+}
+
+static void the_missed_blocks_of_turns_are_not_blamed(void **state)
+{
+    (void)state;
+    miss_blocks_in_two_turns();
+    assert_string_equal(find_concern(MESSAGE_SIGNING).text, "");
+
+    const struct height entered = desk_agent->core.memory.entered;
+    desk_agent->runtime = NULL;
+    miss_every_other_block(10);
+    desk_agent->core.memory.entered = entered; /* each block replaces the agent's core */
+    assert_non_null(strstr(find_concern(MESSAGE_SIGNING).text, "it has missed 10 of the last"));
+}
+
+static void turns_that_come_close_to_jail_page_without_blame(void **state)
+{
+    (void)state;
+    miss_blocks_in_two_turns();
+    set_missed(100);
+    assert_non_null(strstr(find_concern(MESSAGE_SIGNING).text, "close to jail"));
+    assert_null(strstr(find_concern(MESSAGE_SIGNING).text, "restores"));
+}
+
+static void jail_nears_unseen_while_the_node_starts(void **state)
+{
+    (void)state;
+    desk_agent->core.memory.state = COORD_SYNCING;
+    set_missed(100);
+    assert_non_null(strstr(find_concern(MESSAGE_SIGNING).text, "close to jail"));
+}
+
 static void a_return_fits_into_the_time_until_jail(void **state)
 {
     (void)state;
@@ -337,6 +385,9 @@ int main(void)
         TEST(a_maintenance_close_to_jail_is_critical),
         TEST(a_validator_that_signs_close_to_jail_is_calm),
         TEST(only_its_own_misses_advise_against_a_version),
+        TEST(the_missed_blocks_of_turns_are_not_blamed),
+        TEST(turns_that_come_close_to_jail_page_without_blame),
+        TEST(jail_nears_unseen_while_the_node_starts),
         TEST(a_return_fits_into_the_time_until_jail),
         TEST(an_outranked_validator_is_not_in_the_set_after_a_restart),
         TEST(a_jailed_validator_is_told_to_unjail),

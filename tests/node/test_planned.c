@@ -1,0 +1,234 @@
+/* Tests that planned work is quiet while it keeps to its time (node/status/planned.h), and how single
+ * events are notified. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "node/agent/internal.h"
+#include "node/base/file.h"
+#include "node/status/alarm.h"
+#include "node/status/planned.h"
+#include "tests/node/incidents.h"
+
+#define TICK_MS 3000
+
+int __wrap_runtime_pid(const struct runtime *runtime);
+
+int __wrap_runtime_pid(const struct runtime *runtime)
+{
+    (void)runtime;
+    return 0;
+}
+
+static int begin_test(void **state)
+{
+    (void)state;
+    night_begin();
+    alarm_take_block(night.agent, night.chain.view, true);
+    alarm_poll(night.agent);
+    return 0;
+}
+
+static int end_test(void **state)
+{
+    (void)state;
+    night_end();
+    return 0;
+}
+
+/* Returns the worst concern, whose text is "" if there is none. */
+static struct concern find_worst_concern(void)
+{
+    struct concerns *all = concerns_collect(night.agent);
+    const struct concern worst = all->list[0];
+    free(all);
+    return worst;
+}
+
+static void pass_time(int64_t ms)
+{
+    for (; ms > 0; ms -= TICK_MS) {
+        night_advance(TICK_MS);
+        alarm_take_block(night.agent, night.chain.view, true);
+        alarm_poll(night.agent);
+    }
+}
+
+static void pass_time_quietly(int64_t ms)
+{
+    for (; ms > 0; ms -= TICK_MS) {
+        pass_time(TICK_MS);
+        assert_string_equal(find_worst_concern().text, "");
+    }
+    assert_int_equal(night.sent_count, 0);
+}
+
+static void await_state(enum coord_state state)
+{
+    for (int i = 0; i < 400 && world_state(&night.chain) != state; i++)
+        pass_time(TICK_MS);
+    assert_int_equal(world_state(&night.chain), state);
+}
+
+static void begin_maintenance_of_ten_minutes(void)
+{
+    world_command(&night.chain, COMMAND_PAUSE, 10 * MINUTE_MS);
+    await_state(COORD_OFFLINE);
+    night.chain.node.up = false;
+    night.chain.manual = true;
+    pass_time_quietly(MINUTE_MS);
+}
+
+/* The node's process runs, and does not answer until world_come_back(). */
+static void end_maintenance_with_slow_start(void)
+{
+    night.process_runs = true;
+    world_command(&night.chain, COMMAND_UNPAUSE, 0);
+    await_state(COORD_SYNCING);
+}
+
+static void a_slow_start_within_the_expected_time_is_quiet(void **state)
+{
+    (void)state;
+    begin_maintenance_of_ten_minutes();
+    end_maintenance_with_slow_start();
+    pass_time_quietly(3 * MINUTE_MS);
+    night_restart_agent();
+    alarm_poll(night.agent);
+    pass_time_quietly(3 * MINUTE_MS);
+    world_come_back(&night.chain);
+    pass_time_quietly(3 * MINUTE_MS);
+    assert_int_equal(world_state(&night.chain), COORD_DONE);
+}
+
+static void a_start_beyond_the_expected_time_pages(void **state)
+{
+    (void)state;
+    begin_maintenance_of_ten_minutes();
+    end_maintenance_with_slow_start();
+    pass_time_quietly(9 * MINUTE_MS);
+    pass_time(2 * MINUTE_MS);
+    assert_true(night.sent_count > 0);
+    assert_int_equal(night.sent[0].level, MESSAGE_CRITICAL);
+}
+
+static void only_an_exit_after_the_start_is_a_failure(void **state)
+{
+    (void)state;
+    begin_maintenance_of_ten_minutes();
+    snprintf(night.agent->node.trouble, sizeof night.agent->node.trouble, "it has exited");
+    end_maintenance_with_slow_start();
+    pass_time_quietly(MINUTE_MS);
+    night.agent->queries.node_started_ms = night.chain.now.ms;
+    pass_time(MINUTE_MS);
+    assert_int_equal(night.sent_count, 1);
+    assert_non_null(strstr(night.sent[0].text, "its node is down: it has exited"));
+}
+
+static void a_patch_that_ends_a_maintenance_has_its_own_time(void **state)
+{
+    (void)state;
+    begin_maintenance_of_ten_minutes();
+    pass_time_quietly(8 * MINUTE_MS);
+    night.agent->turn.obeyed_ms = night.agent->node.step_ms = night.chain.now.ms;
+    world_command(&night.chain, COMMAND_REBOOT, 2 * MINUTE_MS);
+    pass_time_quietly(2 * MINUTE_MS);
+    pass_time(2 * MINUTE_MS);
+    assert_non_null(strstr(find_worst_concern().text, "taking longer than the planned 2m"));
+}
+
+static void a_repeated_pause_gains_no_time(void **state)
+{
+    (void)state;
+    begin_maintenance_of_ten_minutes();
+    pass_time_quietly(8 * MINUTE_MS);
+    night.agent->turn.obeyed_ms = night.chain.now.ms;
+    pass_time(3 * MINUTE_MS);
+    assert_non_null(strstr(find_worst_concern().text, "paused by hand for longer"));
+}
+
+static void a_sentry_has_until_the_alarm_to_start_after_a_failed_trial(void **state)
+{
+    (void)state;
+    struct agent *agent = night.agent;
+    agent->core.memory.failed = true;
+    agent->queries.node_started_ms = night.chain.now.ms + 1;
+    assert_false(planned_explains_absence(agent)); /* a validator misses blocks in that time */
+    agent->self.is_follower = true;
+    assert_true(planned_explains_absence(agent));
+    agent->alarm.answer = ALARM_RINGS;
+    assert_false(planned_explains_absence(agent));
+    agent->alarm.answer = ALARM_RECENT;
+    agent->alarm.evidence.made_ms = night.chain.now.ms + 2;
+    assert_false(planned_explains_absence(agent));
+}
+
+/* --- single events --- */
+
+static void add_pagerduty(void)
+{
+    static const char key[] = "0123456789abcdef0123456789abcdef\n";
+    struct settings *settings = (struct settings *)night.agent->settings;
+    char path[FILE_PATH_MAX];
+    struct fault fault;
+    text_fit(path, sizeof path, "%s/pagerduty", agent_dir(night.agent));
+    assert_true(file_save(agent_dir(night.agent), "pagerduty", key, strlen(key), &fault));
+    assert_true(settings_read_flag(settings, SETTING_NOTIFY_PAGERDUTY, path, &fault));
+    assert_true(
+        settings_read_flag(settings, SETTING_NOTIFY_PAGERDUTY_URL, "http://127.0.0.1:9/", &fault));
+    night_restart_agent();
+}
+
+static void assert_single_event(const char *text)
+{
+    assert_int_equal(night.sent_count, 1);
+    assert_int_equal(night.sent[0].level, MESSAGE_WARNING);
+    assert_non_null(strstr(night.sent[0].text, text));
+    assert_int_equal(night.paged_count, 2);
+    assert_true(!night.paged[0].over && night.paged[1].over);
+    assert_string_equal(night.paged[1].began, night.paged[0].began);
+}
+
+static void an_undone_upgrade_leaves_no_incident_open(void **state)
+{
+    (void)state;
+    add_pagerduty();
+    struct ladder_memory *memory = &night.agent->upgrade->halt.core.memory;
+    night_set_upgrade(LADDER_PROVEN, 0);
+    memory->attempt = 1;
+    night_advance(MINUTE_MS);
+    assert_single_event("was abandoned");
+}
+
+static void a_dropped_patch_is_notified_once(void **state)
+{
+    (void)state;
+    add_pagerduty();
+    agent_say_outdated(night.agent, &(struct request){.owner = REQUEST_OF_PLAN, .version = "v2"});
+    agent_say_outdated(night.agent, &(struct request){.version = "v1.0.1"});
+    night_advance(MINUTE_MS);
+    night_restart_agent();
+    night_advance(MINUTE_MS);
+    assert_single_event("v1.0.1 is not installed");
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin_test, end_test)
+    const struct CMUnitTest tests[] = {
+        TEST(a_slow_start_within_the_expected_time_is_quiet),
+        TEST(a_start_beyond_the_expected_time_pages),
+        TEST(only_an_exit_after_the_start_is_a_failure),
+        TEST(a_patch_that_ends_a_maintenance_has_its_own_time),
+        TEST(a_repeated_pause_gains_no_time),
+        TEST(a_sentry_has_until_the_alarm_to_start_after_a_failed_trial),
+        TEST(an_undone_upgrade_leaves_no_incident_open),
+        TEST(a_dropped_patch_is_notified_once),
+    };
+#undef TEST
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
