@@ -16,6 +16,7 @@ stagger_pytest(test_chaos_networks unit 120 test_networks.py)
 stagger_pytest(test_chaos_judge unit 120 test_judge.py)
 stagger_script(chaos_few run 600)
 stagger_script(chaos_twice run 600)
+stagger_script(chaos_quiet run 600)
 
 # Each of these keeps all processors busy, so they run one after the other, next to the tests that wait.
 foreach(name IN ITEMS network mended mishaps dry_runs kills as_released)
@@ -23,5 +24,5 @@ foreach(name IN ITEMS network mended mishaps dry_runs kills as_released)
 endforeach()
 
 stagger_script(chaos_mended_all sweep 3600)
-stagger_script(chaos_calm sweep 900)
+stagger_script(chaos_calm sweep 1800)
 stagger_script(chaos_released sweep 1800)

@@ -63,7 +63,8 @@ def parse_options() -> argparse.Namespace:
     stories = parser.add_mutually_exclusive_group(required=True)
     stories.add_argument("--seeds", type=parse_seeds, help="such as 7, 1-2000 or 3,5,10-20")
     stories.add_argument("--story", help="one story as JSON, as a failure prints it")
-    stories.add_argument("--calm", action="store_true", help="an hour without accidents, which pages no one, for each driver and chain")
+    stories.add_argument("--calm", nargs="?", const="*", metavar="PATTERN",
+                         help="patches, a rollback and a maintenance, which page no one; such as 'kira-*' or 'sentry-cosmos'")
     stories.add_argument("--kills", nargs="?", const="*", metavar="PATTERN",
                          help="calm stories, each with a kill of the agent at one moment; such as 'patch-*' or 'plan-docker:start:node:1'")
     stories.add_argument("--as-released", nargs="?", const="*", metavar="PATTERN",
@@ -163,8 +164,8 @@ def list_series(options: argparse.Namespace, runner: Runner) -> list[Series]:
         return [make_kill_series(runner, options.kills, options.sample)]
     if options.as_released is not None:
         return [make_release_series(runner, build_release(), options.as_released, options.sample)]
-    if options.calm:
-        return [make_calm_series(runner)]
+    if options.calm is not None:
+        return [make_calm_series(runner, options.calm)]
     series = make_seed_series(runner, options.seeds) if options.seeds else make_single_series(runner, Story(**json.loads(options.story)))
     return [repeat_series(runner, series) if options.twice else series]
 

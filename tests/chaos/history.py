@@ -155,6 +155,14 @@ class Status:
 
 
 @dataclass(frozen=True)
+class Message:
+    at: float
+    kind: str
+    level: str
+    line: str
+
+
+@dataclass(frozen=True)
 class Inventory:
     """What was on the disks at some moment."""
     at: float
@@ -204,6 +212,7 @@ class History:
     has_other_rpcs: bool = False  # that can be relied on
     expected_s: float = 300  # agent.expected
     has_little_room: bool = False
+    is_calm: bool = False  # it has only planned work, and a pager
     runs_as_root: list[tuple[float, str]] = field(default_factory=list)  # of binaries that the node's user can replace
     group_keep: int = 0  # 0: the host is in no group
     group_tells_versions: bool = False  # only in stories with one request, and an agent that keeps running
@@ -229,7 +238,7 @@ class History:
     inventories: list[Inventory] = field(default_factory=list)
     losses: list[Loss] = field(default_factory=list)
     events: list[tuple[float, Event]] = field(default_factory=list)
-    pages: list[tuple[float, str]] = field(default_factory=list)  # the urgent messages that the pager of a calm story has got
+    messages: list[Message] = field(default_factory=list)  # that the pager of a calm story has got
     moments: list[str] = field(default_factory=list)  # at which the agent could have been killed: moments.py
     end_state: EndState = field(default_factory=dict)
     pairs: set[str] = field(default_factory=set)  # of what was in progress, and what happened at the same time

@@ -1,6 +1,7 @@
 """A series is a list of named stories with the way to play them. A run has one or more."""
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from fnmatch import fnmatchcase
 from functools import partial
 
 from .runner import Result, Runner
@@ -24,11 +25,10 @@ def play_stories(runner: Runner, stories: Stories) -> Played:
         yield names[position], result
 
 
-def play_calm_hours(runner: Runner, stories: Stories) -> Played:
+def play_calm_stories(runner: Runner, stories: Stories) -> Played:
     for name, result in play_stories(runner, stories):
-        turns = result.reached["turns"] - result.reached["upgrades"]  # the stop at a height counts as one
-        if not result.error and (turns != 2 or result.reached["restores"]):
-            result.error = f"a calm story must have two turns and no restore: {dict(result.reached)}"
+        if not result.error and result.reached["restores"] != 1:
+            result.error = f"a calm story must have its typed rollback, and no other: {dict(result.reached)}"
         yield name, result
 
 
@@ -36,8 +36,9 @@ def make_seed_series(runner: Runner, seeds: list[int]) -> Series:
     return Series({str(seed): draw_any_story(seed) for seed in seeds}, partial(play_stories, runner), "--seeds")
 
 
-def make_calm_series(runner: Runner) -> Series:
-    return Series(list_calm_stories(), partial(play_calm_hours, runner))
+def make_calm_series(runner: Runner, pattern: str) -> Series:
+    stories = {name: story for name, story in list_calm_stories().items() if any(fnmatchcase(name, part) for part in pattern.split(","))}
+    return Series(stories, partial(play_calm_stories, runner))
 
 
 def make_single_series(runner: Runner, story: Story) -> Series:

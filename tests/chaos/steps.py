@@ -24,7 +24,7 @@ from .moments import kill_agent_at
 from .network import UPGRADE_NAME, VOTING
 from .skip import follow_skip
 from .spare import fail_over, let_spare_sign
-from .undo import TASKS, compare_dry_runs, roll_back
+from .undo import TASKS, compare_dry_runs, roll_back, type_rollback
 from .votes import withdraw_plan
 
 Drawn = dict[str, Any]
@@ -300,6 +300,20 @@ async def insist_on_maintenance(host: Host, seconds: float) -> None:
         await insist(host, "stagger unpause --wait")
 
 
+async def run_drill(host: Host, seconds: float) -> None:
+    """Two patches, a rollback and a maintenance in quick succession. Each start takes so many seconds."""
+    for behaviour, rest_s in (("starts slowly", 360), ("migrates", 10)):  # the first passes its trial, so the rollback leads to it
+        target = host.stage(host.create_version({"behaviour": behaviour, "seconds": seconds}))
+        patch = await host.type(f"stagger reboot --to {target} --expected 2m --wait")
+        assert patch.status == 0, patch.output
+        await asyncio.sleep(rest_s)
+    rollback = await type_rollback(host, "--expected 2m --wait")
+    assert rollback.status == 0, rollback.output
+    await asyncio.sleep(10)
+    await maintain(host, "nothing", 0, 40, "unpause")
+    assert host.history.commands[-1].is_a("unpause") and host.history.commands[-1].status == 0, host.history.commands[-1].output
+
+
 async def agree_on_height(host: Host, version: Drawn, blocks: int, prepared: bool, halt_s: float) -> None:
     """Without a halt the chain continues at once, so every block after the height is there to be executed."""
     async with host.planning:
@@ -383,6 +397,7 @@ STEPS = {
     "compare dry runs": StepKind(compare_dry_runs, 0, {"task": tuple(TASKS)}, is_awaited=True),
     "end the node without the agent": StepKind(end_node_without_agent, 0, {"panics": (True, False)}, is_awaited=True),
     "replace a failed version by hand": StepKind(replace_failed_version, 0, is_awaited=True),
+    "run a drill": StepKind(run_drill, 0, {"seconds": (70,)}, is_awaited=True),
     "do nothing": StepKind(let_time_pass, 0),
     "afflict the source": StepKind(mishaps.afflict_source, 0, {"ailment": ("is stuck", "is stuck", "lags", "is slow"), "seconds": (200, 600)}),
     "suffer an outage": StepKind(mishaps.suffer_outage, 0, {"outage": tuple(OUTAGES), "seconds": (240, 40, 400)}),

@@ -2,6 +2,7 @@
 import hashlib
 import json
 import random
+import re
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
@@ -30,7 +31,7 @@ HOST_DIMENSIONS: dict[str, dict[str, int]] = {
     "agent_dir": {"own disk": 3, "main disk": 1},
     "node_user": {"root": 3, "its own": 1},
     "group": {"none": 1, "keeps one": 0, "keeps two": 0, "tells versions": 0},  # only the stories of groups have one
-    "pager": {"none": 1, "a command": 0},  # only calm stories have one, and it must stay silent
+    "pager": {"none": 1, "a command": 0},  # never drawn: calm stories get one
     # Only FURTHER_DIMENSIONS gives these a weight.
     "sidecar": {"no": 1},
     "stranger": {"no": 1},
@@ -84,8 +85,24 @@ MISHAPS = ({"fail over": 5, "suffer an outage": 2, "afflict the source": 2, "let
            {"put a version by hand": 3, "offer a broken file": 3, "roll back": 1},
            {"withdraw a plan": 1},
            {"overrule the upgrade": 1})
-HOUR_S = 3600
 MIGRATION_S = 600
+# A drawn story is calm if its host has these values, and it has so few pieces of planned work that their missed blocks stay far from jail.
+CALM_HOST = {"room": "plenty", "state_file": "data/priv_validator_state.json", "sidecar": "no", "stranger": "no", "hooks": "none"}
+CALM_STEPS_MAX = 2
+CALM_BEHAVIOURS = ("good", "starts slowly", "migrates", "migrates in memory")
+RETURN_S = 20  # that a node needs after its start
+
+
+def is_planned_work(step: dict[str, Any]) -> bool:
+    """Returns whether the step is a good patch, a rollback or a maintenance that ends in its expected time."""
+    if step["do"] == "install":
+        minutes = int(found[1]) if (found := re.search(r"--expected (\d+)m", step["options"])) else 5
+        version = step["version"]
+        is_good = version["behaviour"] in CALM_BEHAVIOURS and version.get("seconds", 0) + RETURN_S <= 60 * minutes
+        return is_good and not step["in_place"] and not step["twice"]
+    if step["do"] == "maintain":
+        return bool(step["work"] == "nothing" and step["end"] != "forget" and step["seconds"] <= 90)
+    return bool(step["do"] == "roll back")
 
 
 @dataclass(frozen=True)
@@ -94,7 +111,14 @@ class Story:
     steps: list[dict[str, Any]]  # "do": the kind; "after" and "wait": the moment; "kill"; the rest are its arguments
 
     def complete_host(self) -> dict[str, str]:
-        return {name: next(iter(values)) for name, values in HOST_DIMENSIONS.items()} | self.host
+        plain = {name: next(iter(values)) for name, values in HOST_DIMENSIONS.items()}
+        return plain | ({"pager": "a command"} if self.is_calm() else {}) | self.host
+
+    def is_calm(self) -> bool:
+        """Returns whether a drawn story has only planned work. A step that is timed to fall into an earlier one is an accident."""
+        return 0 < len(self.steps) <= CALM_STEPS_MAX and all(self.host.get(name, value) == value for name, value in CALM_HOST.items()) and \
+            all(is_planned_work(step) and "kill" not in step for step in self.steps) and \
+            all(step["after"] == "time" and step["wait"] >= max(MOMENTS["time"]) for step in self.steps[1:])
 
     def to_json(self) -> str:
         return json.dumps({"host": self.host, "steps": self.steps})
@@ -339,19 +363,23 @@ def draw_story(seed: int) -> Story:
 
 
 def list_calm_stories() -> dict[str, Story]:
-    """Returns an hour without accidents for each chain and driver: two good versions, two restarts of the agent, and on DCL and Cosmos an
-    upgrade in which all nodes migrate for ten minutes. That is rightly critical on a chain that jails after twelve."""
+    """Returns stories without accidents. Each has a drill: two patches, a rollback and a maintenance.
+
+    A validator's, for each chain and driver, goes on with two restarts of the agent, and on DCL and Cosmos with an upgrade in which all nodes
+    migrate for ten minutes. That is rightly critical on a chain that jails after twelve. Sentries and groups have the drill alone, and the
+    drivers take turns."""
     def plan(name: str, wait: int, **arguments: object) -> dict[str, Any]:
         return {"do": name, "after": "time", "wait": wait, **arguments}
 
-    def install(wait: int, version: dict[str, Any]) -> dict[str, Any]:
-        return plan("install", wait, options="--expected 2m --wait", in_place=False, twice=False, version=version)
-
     def list_steps(chain: str) -> list[dict[str, Any]]:
-        steps = [install(0, {"behaviour": "good"}), install(900, {"behaviour": "migrates", "seconds": 30}),
-                 plan("restart the agent", 900, seconds=0), plan("restart the agent", 120, seconds=90)]
+        steps = [drill, plan("restart the agent", 300, seconds=0), plan("restart the agent", 120, seconds=90)]
         if chain in ("dcl", LATE_JAIL):
             steps.append(plan("migrate the chain", 300, seconds=MIGRATION_S))
-        return [*steps, plan("do nothing", HOUR_S - sum(step["wait"] for step in steps))]
-    return {f"{chain}-{driver}": Story({"chain": chain, "driver": driver, "pager": "a command"}, list_steps(chain))
-            for chain in (*HOST_DIMENSIONS["chain"], LATE_JAIL) for driver in HOST_DIMENSIONS["driver"]}
+        return [*steps, plan("do nothing", 2 * MIGRATION_S)]
+    drill, drivers = plan("run a drill", 0, seconds=70), list(HOST_DIMENSIONS["driver"])
+    stories = {f"{chain}-{driver}": Story({"chain": chain, "driver": driver, "pager": "a command"}, list_steps(chain))
+               for chain in (*HOST_DIMENSIONS["chain"], LATE_JAIL) for driver in drivers}
+    hosts = {f"{role}-{chain}": host for chain in ("kira", "dcl", "cosmos") for role, host in (
+        ("sentry", {"chain": f"{chain}, sentry"}), ("group", {"chain": chain, "group": "keeps one", "others": "yes"}))}
+    return stories | {name: Story(host | {"driver": drivers[number % len(drivers)], "pager": "a command"}, [drill])
+                      for number, (name, host) in enumerate(hosts.items())}

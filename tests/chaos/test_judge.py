@@ -15,6 +15,7 @@ from tests.chaos.history import (
     Inventory,
     Loss,
     Mark,
+    Message,
     Period,
     Run,
     Status,
@@ -23,6 +24,7 @@ from tests.chaos.history import (
 from tests.chaos.judge import INVARIANTS, judge
 from tests.chaos.judge.excuses import EXCUSES, hide_agents_words
 from tests.chaos.network import BLOCK_S, UPGRADE_NAME
+from tests.chaos.story import Story, draw_general_story
 
 END_S = 1800
 OLD, PATCH, NEW = Version("v1.5.0", 0, "1.5.2"), Version("v1.5.1", 1, "1.5.2"), Version(UPGRADE_NAME, 102, UPGRADE_NAME)
@@ -73,9 +75,38 @@ def test_calm_history_violates_nothing(history):
 
 def test_an_excuse_sees_nothing_that_the_agent_has_said(history):
     type_command(history, 600, "reboot", output="all is well")
-    history.lines, history.pages = [(600, "agent", "all is well")], [(600, "all is well")]
+    history.lines, history.messages = [(600, "agent", "all is well")], [Message(600, "care", "info", "all is well")]
     change_statuses(history, 600, headline="all is well")
     assert "all is well" not in repr(hide_agents_words(history))
+
+
+def test_planned_work_may_send_two_messages_each_and_no_urgent_one(history):
+    history.is_calm = True
+    type_command(history, 600, "reboot --to v1.5.1")
+    type_command(history, 900, "pause --reason work")
+    history.messages = [Message(at, "care", "warning", "") for at in (610, 620, 910, 920)]
+    assert list_kinds(history, "true-status") == []
+    history.messages.append(Message(930, "care", "info", ""))
+    assert list_kinds(history, "true-status") == ["more than two messages for planned work"]
+    for kind, level in (("signing", "warning"), ("care", "error")):
+        history.messages = [Message(610, kind, level, "")]
+        assert list_kinds(history, "true-status") == ["an urgent message in a calm story"]
+
+
+def test_status_must_not_blame_planned_work(history):
+    change_statuses(history, 600, concerns=[{"kind": "signing", "level": "warning", "text": "it has missed 9 of the last 46 blocks"}])
+    assert list_kinds(history, "true-status") == []
+    history.is_calm = True
+    assert list_kinds(history, "true-status") == ["status blames planned work"]
+
+
+def test_a_drawn_story_gets_a_pager_only_if_it_is_calm():
+    patch = {"do": "install", "after": "time", "wait": 0, "options": "--expected 2m", "in_place": False, "twice": False,
+             "version": {"behaviour": "starts slowly", "seconds": 70}}
+    assert Story({}, [patch]).complete_host()["pager"] == "a command"
+    for change in ({"options": "--expected 1m"}, {"version": {"behaviour": "hangs"}}, {"kill": {}}, {"do": "kill the node"}):
+        assert Story({}, [patch | change]).complete_host()["pager"] == "none"
+    assert any(draw_general_story(seed).is_calm() for seed in range(1, 300))
 
 
 def test_the_table_has_the_excuses_that_the_judges_name():

@@ -19,6 +19,7 @@ SCRIPTS = {
     "chaos_mended": "tests.chaos --build {build} --no-shrink --seeds " + ",".join(MENDED.split(",")[::8]),
     "chaos_mended_all": "tests.chaos --build {build} --no-shrink --seeds " + MENDED,
     "chaos_dry_runs": "tests.chaos --build {build} --seeds 3341-3356 --no-shrink",
+    "chaos_quiet": "tests.chaos --build {build} --calm sentry-kira --no-shrink",
     "chaos_calm": "tests.chaos --build {build} --calm",
     "chaos_kills": "tests.chaos --build {build} --kills patch-docker*,return-command*,plan-process*,agreed-systemd* --sample 12 --no-shrink",
     "chaos_as_released": "tests.chaos --build {build} --as-released patch-*,return-*,plan-* --sample 6 --no-shrink",

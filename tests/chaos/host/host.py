@@ -13,7 +13,17 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from ..history import Actor, Command, Event, Inventory, Loss, Mark, Version, is_whole
+from ..history import (
+    Actor,
+    Command,
+    Event,
+    Inventory,
+    Loss,
+    Mark,
+    Message,
+    Version,
+    is_whole,
+)
 from ..machine.clock import Clock, now
 from ..machine.processes import Output, Process, Processes, list_processes, send_signal
 from ..machine.puppets import Puppet, Puppets, write_puppet
@@ -206,6 +216,7 @@ class Host:
         if self.drawn["configuration"] == "no home" and not self.driver.agent_runs_node:
             CONFIG.write_text(re.sub(r"(?m)^(home|name|backup_dir) *=.*\n", "", CONFIG.read_text()))
         if self.drawn["pager"] != "none":
+            self.history.is_calm = True
             self.puppets.add_command("page", self.take_message)
             CONFIG.write_text(CONFIG.read_text() + "\n[notify]\ncommand = /usr/local/bin/page\n")
         if self.drawn["hooks"] == "all":
@@ -380,11 +391,9 @@ class Host:
         return 0
 
     async def take_message(self, puppet: Puppet) -> int:
-        """MESSAGES.md: by default, everything critical and all errors are urgent."""
-        level, state, line = (puppet.environment[f"STAGGER_NEWS_{name}"] for name in ("LEVEL", "STATE", "LINE"))
+        kind, level, state, line = (puppet.environment[f"STAGGER_NEWS_{name}"] for name in ("KIND", "LEVEL", "STATE", "LINE"))
         self.recorder.log("pager", f"{level}, {state}: {line}")
-        if level in ("critical", "error") and state == "begins":
-            self.history.pages.append((now(), line))
+        self.history.messages.append(Message(now(), kind, level, line))
         return 0
 
     async def run_journalctl(self, puppet: Puppet) -> int:

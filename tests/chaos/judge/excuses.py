@@ -130,7 +130,7 @@ EXCUSES = {
 
 
 def hide_agents_words(history: History) -> History:
-    return replace(history, statuses=[], lines=[], pages=[], end_state={}, commands=[replace(command, output="") for command in history.commands])
+    return replace(history, statuses=[], lines=[], messages=[], end_state={}, commands=[replace(command, output="") for command in history.commands])
 
 
 def excuse(history: History, since: float, until: float, *names: str, run: Run | None = None) -> tuple[str, ...]:

@@ -27,6 +27,7 @@ from .facts import (
     list_changes,
     list_lasting_faults,
 )
+from .quiet import list_noise
 
 
 def find_false_calm(history: History, status: Status, blocks: list[Block]) -> Violation | None:
@@ -132,5 +133,4 @@ def check_true_status(history: History) -> Violations:
     for find in (find_false_calm, find_missing_alarm, find_false_role, find_false_restore, find_false_roll_call):
         yield from list_lasting_faults(history, find)
     yield from list_false_all_clears(history)
-    for at, line in history.pages:
-        yield Violation(at, "has paged in a calm hour", line)
+    yield from list_noise(history)
