@@ -168,6 +168,21 @@ static void on_node_exited(struct step *s)
         c->again = instant_after(s->event->now, c->policy->retry_ms);
 }
 
+/* Has the node started again after an exit or a failed start that its version has not caused, as when
+ * its remote signer is away. It is not counted. No step is running when the host reports it. */
+static void on_exit_excused(struct step *s)
+{
+    struct coord *c = s->c;
+    const struct coord_memory *m = &c->memory;
+    struct instant retry = instant_after(s->event->now, c->policy->retry_ms);
+    bool keeps_up = m->step == STEP_NONE && m->trial && !coord_in_maintenance(m);
+    c->node.known = false;
+    step_effect(s, (struct coord_effect){.kind = EFFECT_ASK_NODE});
+    if ((keeps_up || m->step == STEP_START) &&
+        (c->again.ms == INSTANT_NEVER.ms || retry.ms < c->again.ms))
+        c->again = retry;
+}
+
 /* Returns whether a step that keeps failing leads to a rollback. A start after work by hand, or
  * of a version that has signed, has nothing to roll back to. */
 static bool can_roll_back(const struct coord *c)
@@ -247,14 +262,15 @@ void change_on_upgraded(struct step *s)
     change_leave(s);
 }
 
-/* Handles EVENT_RUNTIME: the result of a step, or an exit of the node. */
+/* Handles EVENT_RUNTIME: the result of a step or, with STEP_NONE, an exit of the node. For an exit, `ok`
+ * means that the version is not to blame. */
 void change_on_runtime(struct step *s)
 {
     struct coord_memory *m = &s->c->memory;
     enum coord_step_kind step = s->event->runtime.step;
     bool ok = s->event->runtime.ok;
-    if (step == STEP_NONE && !ok)
-        on_node_exited(s);
+    if (step == STEP_NONE)
+        (ok ? on_exit_excused : on_node_exited)(s);
     if (step == STEP_REINIT && ok) /* as the journals of earlier releases say it */
         change_on_upgraded(s);
     if (m->step != STEP_NONE && step == m->step)

@@ -327,6 +327,7 @@ add_library(stagger_node STATIC
     guard/key_start.c
     guard/maintenance.c
     guard/progress.c
+    guard/remote_signer.c
     guard/signing.c
     guard/signing_copy.c
     guard/start.c

@@ -175,6 +175,7 @@ add_library(stagger_sim STATIC
     devnet/node/ledger.c
     devnet/node/node.c
     devnet/node/pool.c
+    devnet/node/remote_signer.c
     devnet/node/rpc.c
     devnet/node/rpc_args.c
     devnet/node/rpc_block.c

@@ -228,9 +228,13 @@ void agent_ask_plan(struct agent *agent)
 static void tell_falls(struct agent *agent)
 {
     uint64_t falls = agent->runtime ? runtime_falls(agent->runtime) : 0;
+    if (agent->node.falls >= falls || (!guard_is_at_upgrade(agent) && !guard_explain_exit(agent)))
+        return;
+    bool is_excused = agent->guard.cause.signer.has_caused_exit;
     for (; agent->node.falls < falls; agent->node.falls++)
-        if (!guard_is_at_upgrade(agent))
-            agent_event(agent, &(struct coord_event){.kind = EVENT_RUNTIME});
+        if (!guard_is_at_upgrade(agent) && !(is_excused && agent->node.step != STEP_NONE))
+            agent_event(agent, &(struct coord_event){.kind = EVENT_RUNTIME,
+                                                     .runtime = {STEP_NONE, is_excused}});
 }
 
 /* A plan whose time comes, or has come: what becomes of it is known soon. */

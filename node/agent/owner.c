@@ -344,6 +344,11 @@ static void tell_turn(struct agent *agent, struct coord_event event, enum coord_
 {
     bool was_barred =
         event.runtime.ok && event.runtime.step == STEP_RESTORE && carried == STEP_START;
+    if (!event.runtime.ok && event.runtime.step == STEP_START &&
+        agent->guard.cause.signer.has_caused_exit) {
+        event.runtime.step = STEP_NONE; /* the start is repeated, and not counted */
+        event.runtime.ok = true;
+    }
     agent_event(agent, &event);
     if (was_barred && agent->guard.trial.record.stage == TRIAL_NONE)
         agent_event(agent, &(struct coord_event){.kind = EVENT_UPGRADED});

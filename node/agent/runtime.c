@@ -11,6 +11,7 @@
 
 #define SILENT_MS 5000 /* in which a node that has ended answers nobody any more */
 #define SILENT_LOOK_MS 20
+#define EXPLAIN_LOOK_MS 200
 #define BY_HAND_MS 8000 /* from a permit to the node's end, where its operator waits for it */
 
 /* Ends the step, but only once the node's group has had the time to see a stop. */
@@ -48,11 +49,22 @@ static void look_silent(struct agent *agent)
     end_when_seen(agent, !speaks, speaks ? spoken[none] : agent->node.text);
 }
 
+/* Ends a start that has failed, once the node's log has shown whether its remote signer is to blame. */
+static void end_failed_start(struct agent *agent)
+{
+    if (guard_explain_exit(agent))
+        agent_end_step(agent, false, agent->node.text);
+    else
+        wake_set(agent->node.wake, EXPLAIN_LOOK_MS);
+}
+
 static void on_wake(void *owner)
 {
     struct agent *agent = owner;
     if (agent->node.stopped_ms > 0)
         look_silent(agent);
+    else if (agent->node.step == STEP_START)
+        end_failed_start(agent);
     else if (group_keeps_node_down(agent))
         agent_end_step(agent, true, agent->node.text);
     else
@@ -68,6 +80,11 @@ static void on_ended(void *owner, enum coord_step_kind step, bool ok, const char
     bool is_by_hand = agent_is_follower(agent) && !runtime_traits(agent->runtime)->starts;
     bool doubted = ok && step == STEP_STOP && !agent_upgrade_has_node(agent) && !commands &&
                    !is_by_hand && agent_get_own_node(agent)->answers;
+    if (!ok && agent->node.step == STEP_START && !guard_explain_exit(agent)) {
+        text_fit(agent->node.text, sizeof agent->node.text, "%s", text);
+        wake_set(agent->node.wake, EXPLAIN_LOOK_MS);
+        return;
+    }
     if (!doubted) {
         end_when_seen(agent, ok, text);
         return;

@@ -1,5 +1,6 @@
 #include "node/base/reason.h"
 
+#include <ctype.h>
 #include <stdbool.h>
 #include <string.h>
 
@@ -98,6 +99,39 @@ void failure_update_from_rejection(struct failure_line *found, const char *colou
     char line[LINE_MAX_BYTES];
     if (is_rejected_proposal(strip_colours(coloured, line)))
         match_failure(found, line);
+}
+
+enum signer_news reason_read_signer_news(const char *coloured, char text[FAILURE_TEXT_MAX])
+{
+    /* From Tendermint 0.32 to CometBFT 1, and their forks, which differ in case too. */
+    static const char *const signs[] = {"error with private validator",
+                                        "failed to start private validator",
+                                        "can't get pubkey",
+                                        "failed to get private validator pubkey",
+                                        "could not retrieve public key from private validator",
+                                        "signerlistener: ping timeout",
+                                        "signerlistener: error accepting connection",
+                                        "signerlistener: accept failed",
+                                        "exhausted all attempts to sign",
+                                        "exhausted all attempts to get pubkey",
+                                        "endpoint connection timed out",
+                                        "endpoint read timed out",
+                                        "endpoint write timed out",
+                                        "endpoint is not connected",
+                                        "remote signer timed out"};
+    char line[LINE_MAX_BYTES], lower[LINE_MAX_BYTES];
+    size_t length = strlen(strip_colours(coloured, line));
+    for (size_t i = 0; i <= length; i++)
+        lower[i] = (char)tolower((unsigned char)line[i]);
+    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++) {
+        const char *at = strstr(lower, signs[i]);
+        if (at) {
+            (void)text_shown(line + (at - lower), text, FAILURE_TEXT_MAX);
+            return SIGNER_IS_AWAY;
+        }
+    }
+    return strstr(lower, "signerlistener: connected") || is_go_panic(line) ? SIGNER_IS_NOT_TO_BLAME
+                                                                           : SIGNER_NO_NEWS;
 }
 
 void reason_find(char *reason, size_t room, char *text)

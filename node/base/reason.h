@@ -50,4 +50,17 @@ void failure_update_from_line(struct failure_line *found, const char *line);
  * refuses to vote for a proposed block. */
 void failure_update_from_rejection(struct failure_line *found, const char *line);
 
+/* --- a remote signer --- */
+
+enum signer_news {
+    SIGNER_NO_NEWS,
+    SIGNER_IS_AWAY,
+    SIGNER_IS_NOT_TO_BLAME, /* it has connected, or the node has panicked for a different reason */
+};
+
+/* Returns what a line of a node's output says about its remote signer. For SIGNER_IS_AWAY it writes
+ * the part of the line that says so to `text`, which is safe to print. The words are the node's, so
+ * they are the same with every signer. */
+enum signer_news reason_read_signer_news(const char *line, char text[FAILURE_TEXT_MAX]);
+
 #endif

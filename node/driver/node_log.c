@@ -162,11 +162,16 @@ static void start_container_scan(struct node_log *log, int64_t since_ms)
     exit_reason_read(log->words, settings_text(log->settings, SETTING_DOCKER_CONTAINER), "");
 }
 
+bool node_log_is_reading(const struct node_log *log)
+{
+    return log->errand || (log->words && log->words->call);
+}
+
 void node_log_read(struct node_log *log, struct log_position since)
 {
     enum runtime_keeper keeper = runtime_driver(log->settings)->keeper;
     char path[PATH_MAX];
-    if (log->errand || (log->words && log->words->call))
+    if (node_log_is_reading(log))
         return;
     log->found = (struct failure_line){.kind = FAILURE_NONE};
     if (find_log_file(log, path))

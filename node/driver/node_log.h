@@ -45,6 +45,9 @@ struct log_position node_log_find_end(const struct node_log *log);
  * before it returns. Does nothing while a search is in progress. */
 void node_log_read(struct node_log *log, struct log_position since);
 
+/* Returns whether a search has begun, and has not ended yet. */
+bool node_log_is_reading(const struct node_log *log);
+
 /* Stops reading; done() is not called. */
 void node_log_close(struct node_log *log);
 

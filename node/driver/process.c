@@ -6,6 +6,7 @@
 
 #include "node/base/argv.h"
 #include "node/base/quote.h"
+#include "node/base/reason.h"
 #include "node/base/version_env.h"
 #include "node/base/wake.h"
 #include "node/backup/backup.h"
@@ -374,7 +375,7 @@ static void on_start_failed(struct process *process, const char *text)
 static void on_ended(void *owner, const char *text)
 {
     struct process *process = owner;
-    char words[DAEMON_TEXT_MAX], why[RUNTIME_TEXT_MAX];
+    char words[DAEMON_TEXT_MAX], why[RUNTIME_TEXT_MAX], line[FAILURE_TEXT_MAX];
     daemon_last_words(process->daemon, text, words);
     quote_shorten_program_paths(words, process->tree.name);
     snprintf(why, sizeof why, "%s %.100s%.460s", process->tree.name, text, words);
@@ -385,7 +386,9 @@ static void on_ended(void *owner, const char *text)
     } else if (process->doing == DOING_START) {
         on_start_failed(process, text);
     } else if (process->wanted) {
-        if (zclock_mono() - process->begun_ms >= SETTLED_MS)
+        /* A remote signer can return at any moment, and the node has to be listening then. */
+        if (zclock_mono() - process->begun_ms >= SETTLED_MS ||
+            reason_read_signer_news(words, line) == SIGNER_IS_AWAY)
             process->pause_ms = process->pause_first_ms;
         start_later(process, why);
     } else {

@@ -32,18 +32,50 @@ static void record_cause(struct agent *agent, const struct failure_line *found)
     agent_changed(agent);
 }
 
+/* Ends a search of the node's log. If it has met a line about the remote signer, the next one begins
+ * after it, so that no such line counts twice. A supervisor's restarts do not pass the start gate, so
+ * the signer's socket is removed here too. */
+static void end_search(struct agent *agent)
+{
+    struct guard_cause *cause = &agent->guard.cause;
+    if (cause->signer.search == EXIT_BEING_READ)
+        cause->signer.search = EXIT_READ;
+    if (!cause->signer.is_in_search)
+        return;
+    cause->signer.is_in_search = false;
+    cause->since = cause->next_since = cause->read_to;
+    guard_remove_stale_socket(agent);
+    agent_changed(agent);
+}
+
+/* Begins a search of the node's log, unless one is in progress. That of a file ends at once. */
+static void begin_search(struct agent *agent)
+{
+    struct guard_cause *cause = &agent->guard.cause;
+    if (node_log_is_reading(&cause->log))
+        return;
+    if (cause->signer.search == EXIT_ASKED)
+        cause->signer.search = EXIT_BEING_READ;
+    cause->read_to = node_log_find_end(&cause->log);
+    node_log_read(&cause->log, cause->since);
+    if (!node_log_is_reading(&cause->log))
+        end_search(agent);
+}
+
 /* Records the failure that the search of the node's log has found. */
 static void on_log_read(void *owner, const struct failure_line *found)
 {
     record_cause(owner, found);
+    end_search(owner);
 }
 
 /* Notes why the node has rejected a proposed block, which explains a halt. It is not saved, since
- * the node repeats it in later rounds. */
+ * the node repeats it in later rounds. Nor is what it says about its remote signer. */
 static void on_log_line(void *owner, const char *line)
 {
     struct agent *agent = owner;
     failure_update_from_rejection(&agent->guard.cause.rejection, line);
+    guard_take_signer_news(agent, line);
 }
 
 /* Forgets the cause of the node's failure and its exits, and removes the cause's file. */
@@ -54,6 +86,7 @@ static void clear_cause(struct agent *agent)
         file_remove(agent_dir(agent), NAME);
     cause->line = cause->rejection = (struct failure_line){.kind = FAILURE_NONE};
     cause->exits = 0;
+    cause->signer.line[0] = '\0';
 }
 
 void guard_forget_failure_cause(struct agent *agent)
@@ -61,6 +94,7 @@ void guard_forget_failure_cause(struct agent *agent)
     struct guard_cause *cause = &agent->guard.cause;
     clear_cause(agent);
     node_log_close(&cause->log);
+    cause->signer = (struct guard_remote_signer){.search = EXIT_NOT_ASKED};
     if (cause->log.settings)
         cause->since = cause->next_since = node_log_find_end(&cause->log);
 }
@@ -215,11 +249,29 @@ void guard_find_failure_cause(struct agent *agent)
         guard_forget_failure_cause(agent); /* its operator is changing the node */
     else if (has_exited || (!works && zclock_mono() - cause->read_ms >= READ_MS)) {
         cause->read_ms = zclock_mono();
-        node_log_read(&cause->log, cause->since);
+        begin_search(agent);
         if (cause->line.kind < FAILURE_NEEDS_UPGRADE && cause->ticket == 0 &&
             guard_is_left_behind(agent))
             cause->ticket = rpc_call(agent->rpc, "abci_info", NULL, 0, on_app_info, agent);
     }
+}
+
+bool guard_explain_exit(struct agent *agent)
+{
+    struct guard_remote_signer *signer = &agent->guard.cause.signer;
+    bool matters = guard_is_on_trial(agent) && !agent_is_in_maintenance(agent) &&
+                   guard_might_sign_remotely(agent);
+    if (matters && signer->search == EXIT_NOT_ASKED)
+        signer->search = EXIT_ASKED;
+    if (matters && signer->search == EXIT_ASKED)
+        begin_search(agent);
+    if (matters && signer->search != EXIT_READ)
+        return false;
+    signer->search = EXIT_NOT_ASKED;
+    signer->has_caused_exit = false;
+    if (matters)
+        guard_judge_exit(agent);
+    return true;
 }
 
 bool guard_is_crashing(const struct agent *agent)

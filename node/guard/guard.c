@@ -45,7 +45,8 @@ void guard_poll(struct agent *agent)
     guard_poll_progress(agent);
     guard_find_failure_cause(agent);
     facts->is_in_sync = guard_is_node_in_sync(agent);
-    facts->has_logged_failure = agent->guard.cause.line.kind != FAILURE_NONE;
+    facts->has_logged_failure =
+        agent->guard.cause.line.kind != FAILURE_NONE || guard_is_signer_away(agent);
     facts->is_silent = !agent->guard.progress.answers && !facts->has_logged_failure;
     guard_poll_signing_state(agent, false);
     guard_poll_key(agent);

@@ -4,6 +4,7 @@
  *
  *     progress.c  do the chain and the node move?    --+
  *     cause.c     why is the node stuck?             --+--> trial.c  verdict_judge()  coord/verdict.h
+ *     remote_signer.c  is its signer away?           --+
  *     budget.c    which blocks has the change cost?  --+
  *     signing.c   what was signed last?              --+--> start.c  start_decide()   coord/start.h
  *     key.c       does the key sign elsewhere?       --+    (key_internal.h lists its files)
@@ -74,6 +75,25 @@ void guard_forget_failure_cause(struct agent *agent);
 
 /* Returns whether the node has exited again and again without a new block. */
 bool guard_is_crashing(const struct agent *agent);
+
+/* Finds out whether a version on trial has exited, or failed to start, for want of its remote signer.
+ * Returns false while the node's log is still being read: call it again then. The answer is in
+ * cause.signer.has_caused_exit. */
+bool guard_explain_exit(struct agent *agent);
+
+/* --- remote_signer.c --- */
+
+/* Returns whether the node has a remote signer, or nothing shows that it has none. */
+bool guard_might_sign_remotely(const struct agent *agent);
+/* Notes what a line of the node's log says about its remote signer. */
+void guard_take_signer_news(struct agent *agent, const char *line);
+/* Returns whether the node has lately logged that it lacks its remote signer, and has taken no block since. */
+bool guard_is_signer_away(const struct agent *agent);
+/* Decides whether the signer has caused the latest exit, once the log has been read up to that. */
+void guard_judge_exit(struct agent *agent);
+/* Removes the Unix socket of priv_validator_laddr if no process listens on it. A node leaves it behind
+ * at each exit, and does not start while it is there. */
+void guard_remove_stale_socket(struct agent *agent);
 
 /* --- signing_copy.c --- */
 

@@ -141,6 +141,8 @@ enum start_answer guard_apply_start_answer(void *owner, enum start_answer answer
         guard_drop_signing_copy(agent);
     if (answer == START_NOW && !agent->life.suspended)
         guard_create_blank_signing_state(agent);
+    if (start_is_allowed(answer))
+        guard_remove_stale_socket(agent);
     agent->guard.answer = answer;
     return answer;
 }

@@ -229,7 +229,7 @@ static void begin_change(struct agent *agent)
     guard_save_trial(agent);
 }
 
-/* Marks the version on trial as failed, and records that its rollback has begun. */
+/* Marks the version on trial as failed, unless its signer is away, and records that its rollback has begun. */
 static void begin_rollback(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
@@ -242,7 +242,7 @@ static void begin_rollback(struct agent *agent)
     bool has_failed = record->stage == TRIAL_INSTALLED && has_other_version(agent);
     if (has_failed)
         record->given_up_at = record->counted;
-    update_failed_versions(record, has_failed);
+    update_failed_versions(record, has_failed && !guard_is_signer_away(agent));
     set_trial_stage(agent, TRIAL_RETURNING);
 }
 
@@ -505,7 +505,7 @@ static struct verdict_sight gather_verdict_facts(struct agent *agent, const stru
         .answers = answers,
         .is_in_sync = answers && !node->catching_up && node->lag <= LAG_MAX && !is_behind,
         .height = progress->height,
-        .works = !trial->evidence.has_opened &&
+        .works = !trial->evidence.has_opened && !guard_is_signer_away(agent) &&
                  node_progress_is_active(&trial->works, runtime_pid(agent->runtime),
                                          place_home(agent->settings)),
         .has_wrong_hash = agent->guard.cause.line.kind == FAILURE_WRONG_HASH,
@@ -524,7 +524,12 @@ static void record_failure_reason(struct agent *agent, enum verdict verdict)
     const struct failure_line *cause = &agent->guard.cause.line;
     char *text = agent->node.failure;
     size_t room = sizeof agent->node.failure;
-    if (verdict == VERDICT_WRONG_HASH)
+    if (verdict != VERDICT_WRONG_HASH && guard_is_signer_away(agent))
+        text_fit(text, room, "its remote signer was away %s, so the version could not be tried: %s",
+                 verdict == VERDICT_OVER_BUDGET ? "until the budget of missed blocks was used up"
+                                                : "for too long",
+                 agent->guard.cause.signer.line);
+    else if (verdict == VERDICT_WRONG_HASH)
         text_fit(text, room, "its state differed from the chain's: %s", cause->text);
     else if (verdict == VERDICT_SIGNS_TOO_LITTLE)
         text_fit(text, room, "the validator signed only %" PRIu32 " of %" PRIu32 " blocks with it",
@@ -566,14 +571,14 @@ static bool may_migrate_without_backup(const struct agent *agent, const struct v
 }
 
 /* Returns the verdict on the version on trial. The evidence starts again whenever the node has
- * exited. */
+ * exited, but not for want of its signer: limits.trial has to end such a trial. */
 static enum verdict judge_version(struct agent *agent, const struct verdict_sight *sight)
 {
     struct guard_trial *trial = &agent->guard.trial;
     struct verdict_account account = trial->record.account;
     if (!has_other_version(agent)) /* a plain restart has no budget and no share to keep */
         account = (struct verdict_account){.budget = VERDICT_NO_BUDGET, .share_before = 0};
-    if (trial->falls != agent->node.falls)
+    if (trial->falls != agent->node.falls && !agent->guard.cause.signer.has_caused_exit)
         reset_evidence(agent);
     trial->falls = agent->node.falls;
     return trial->is_proven ? VERDICT_PASSED : verdict_judge(&account, &trial->evidence, sight);

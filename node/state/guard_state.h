@@ -42,6 +42,19 @@ struct guard_progress {
     int64_t config_ms; /* when that was read */
 };
 
+/* How far the search for the reason of an exit has come. Only one that begins after the exit counts. */
+enum exit_search { EXIT_NOT_ASKED, EXIT_ASKED, EXIT_BEING_READ, EXIT_READ };
+
+/* What the node's log says about its remote signer. */
+struct guard_remote_signer {
+    char line[FAILURE_TEXT_MAX]; /* the latest that says that it is away; "": none counts */
+    int64_t seen_ms;             /* when that was read */
+    bool is_line_new;            /* it has explained no exit yet */
+    bool is_in_search;           /* the present search of the log has met such a line */
+    enum exit_search search;
+    bool has_caused_exit; /* the answer for the latest exit, or failed start */
+};
+
 /* Why the node does not work. The cause stays until the node's height rises, or a different version
  * is installed. */
 struct guard_cause {
@@ -50,9 +63,11 @@ struct guard_cause {
     uint64_t height;               /* of the node then */
     uint32_t exits;                /* since its height last rose */
     char last_exit[RUNTIME_TEXT_MAX];
+    struct guard_remote_signer signer;
     /* These serve the search for the cause. */
     struct node_log log;
     struct log_position since, next_since;
+    struct log_position read_to; /* the log's end when the latest search began */
     uint64_t seen_height, falls;
     int64_t read_ms;
     uint64_t ticket;

@@ -44,6 +44,8 @@ static struct advice advise_if_safe(const struct agent *agent, struct shell_line
 
 struct advice advise_restart(const struct agent *agent)
 {
+    if (guard_is_signer_away(agent))
+        return (struct advice){.text = "bring its remote signer back, as no restart helps before"};
     struct advice advice = advise_if_safe(agent, SHELL_LINE("stagger", "reboot"), " restarts it");
     if (!*advice.text)
         snprintf(advice.text, sizeof advice.text, "%s",
@@ -104,7 +106,7 @@ struct advice advise_undo(const struct agent *agent)
             ? " restores the previous version, but also its WAL: the validator could not sign the rounds of this halt again"
             : " restores the previous version";
     if (m->step == STEP_RESTORE || agent->guard.trial.record.wants_return ||
-        !(installs || guard_can_roll_back(agent)))
+        guard_is_signer_away(agent) || !(installs || guard_can_roll_back(agent)))
         return (struct advice){.text = ""};
     if (guard_is_on_trial(agent) && agent->guard.trial.may_migrate_without_backup)
         return (struct advice){

@@ -359,6 +359,29 @@ static bool has_logged_failure(const struct agent *agent)
             ((kind == FAILURE_CONSENSUS || status_is_hash_disputed(agent)) && !is_planned));
 }
 
+/* Reports that the node lacks its remote signer. A node that nothing restarts needs a start too. */
+static void report_missing_signer(const struct agent *agent, struct concerns *all)
+{
+    const char *line = agent->guard.cause.signer.line;
+    bool stays_down = agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN &&
+                      agent_is_idle(agent) && !guard_is_on_trial(agent) &&
+                      !agent_is_upgrading(agent);
+    const struct advice next =
+        stays_down ? advise_start(agent) : remedy_advise_log(agent->settings);
+    const char *repair =
+        strstr(line, "address already in use")
+            ? "free the address in priv_validator_laddr: remove a socket that the node has left "
+              "behind, or stop what listens there"
+            : "start the signer, or repair its connection to the node's priv_validator_laddr";
+    concern_set_remedy(
+        agent,
+        concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", get_down_since_ms(agent),
+                    "its node has no connection to its remote signer: %s; %s%s. The node has "
+                    "logged \"%s\". No restart and no other version helps without the signer",
+                    repair, stays_down ? "then " : "", next.text, line),
+        next.remedy);
+}
+
 /* Returns the problem that keeps the agent from working, or "". While it reads blocks, one counts
  * only after it has lasted or kept returning for GONE_MS, because more blocks might follow. An
  * agent that is started during planned work can have no node to read blocks from. */
@@ -421,6 +444,8 @@ void concerns_check_node(const struct agent *agent, struct concerns *all)
         report_lowered_signing_state(agent, all);
     else if (has_logged_failure(agent))
         report_logged_failure(agent, all);
+    else if (guard_is_signer_away(agent) && !agent->life.suspended)
+        report_missing_signer(agent, all);
     else if (down && *agent->node.missed && !status_is_node_worked_on(agent))
         report_missed_upgrade(agent, agent->node.missed, true, all);
     else if (down)

@@ -4,6 +4,7 @@
  * recorded first (switch_record.h). */
 #include <string.h>
 
+#include "node/guard/guard.h"
 #include "node/backup/backup.h"
 #include "node/base/durable.h"
 #include "node/upgrade/internal.h"
@@ -154,9 +155,12 @@ void supervised_add_facts(struct agent *agent)
     if (switch_record_is_unfinished(record) && !at_height_is_switching(agent) &&
         has_node_passed(agent))
         abandon_switch(agent);
-    bool has_given_up = at_height->trial.plan.height > 0 && facts->node == HEIGHT_NODE_ENDS &&
-                        runtime_health(agent->runtime) == RUNTIME_DOWN &&
-                        runtime_has_exited(agent->runtime);
+    bool has_exited =
+        runtime_traits(agent->runtime)->runs_commands
+            ? guard_is_signer_away(agent) /* only the log shows that it was not stopped */
+            : runtime_health(agent->runtime) == RUNTIME_DOWN && runtime_has_exited(agent->runtime);
+    bool has_given_up =
+        at_height->trial.plan.height > 0 && facts->node == HEIGHT_NODE_ENDS && has_exited;
     if (switch_record_is_unfinished(record))
         facts->unfinished = record->plan;
     if (record->owes_start || has_given_up)

@@ -117,7 +117,7 @@ static const char *explain_exit(const struct agent *agent)
     return line->kind != FAILURE_NONE ? line->text : "it has exited";
 }
 
-/* Returns why the new binary fails here, NULL if it works or halt-height has stopped it, or "" if
+/* Returns why the new binary fails here, NULL if it works, lacks its signer or halt-height has stopped it, or "" if
  * that is not known yet. Sets trial->hangs, which causes a restart, if it has stalled and is not in
  * sync. */
 static const char *diagnose_failure(struct agent *agent)
@@ -127,7 +127,7 @@ static const char *diagnose_failure(struct agent *agent)
     const struct feed_own *own = agent_get_own_node(agent);
     bool in_sync = own->answers && !own->catching_up && !guard_is_left_behind(agent) &&
                    own->latest.n + IN_SYNC_BLOCKS >= feed_head(agent->feed).n;
-    if (agent->node.halted)
+    if (agent->node.halted || guard_is_signer_away(agent))
         return NULL;
     if (at_height->facts.node == HEIGHT_NODE_ENDS)
         return explain_exit(agent);

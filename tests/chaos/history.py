@@ -222,6 +222,7 @@ class History:
     shifts: list[Period] = field(default_factory=list)  # in which a spare has run with the validator's key
     outages: list[Period] = field(default_factory=list)  # in which the node was cut off or frozen
     stale_sources: list[Period] = field(default_factory=list)  # in which the only node of chain.others was behind or slow
+    signer_absences: list[Period] = field(default_factory=list)  # in which the remote signer was away
     hook_faults: list[Period] = field(default_factory=list)  # in which a hook or the health check has failed or lingered
     slow_backups: list[Period] = field(default_factory=list)  # in which a backup would take minutes
     withdrawals: dict[str, float] = field(default_factory=dict)  # when a version's plan was cancelled or replaced

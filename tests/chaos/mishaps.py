@@ -30,6 +30,10 @@ async def suffer_outage(host: Host, outage: str, seconds: float) -> None:
     await OUTAGES[outage](host, seconds)
 
 
+async def lose_signer(host: Host, seconds: float) -> None:
+    await host.nodes.signer.stay_away(seconds)
+
+
 async def spoil_hook(host: Host, hook: str, way: str, seconds: float, by: str) -> None:
     host.hooks.spoil(hook, way, seconds)
     await provoke_restart(host, by)

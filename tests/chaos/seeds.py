@@ -11,6 +11,7 @@ from .networks.story import (
     draw_volume_binary_story,
 )
 from .pair_stories import draw_pair_story
+from .signer_stories import SIGNER_SEEDS, draw_signer_story
 from .story import SUBJECTS, Story, draw_general_story, draw_mishap_story, draw_story
 
 PAIR_SEEDS = range(3001, 3301)
@@ -37,6 +38,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_story_of_any_subject(seed)
     if any(seed in seeds for seeds in MISHAP_SEEDS):
         return draw_mishap_story(seed)
+    if seed in SIGNER_SEEDS:
+        return draw_signer_story(seed)
     if seed in STALE_NETWORK_SEEDS:
         return draw_network_with_stale_facts(seed)
     if seed in NETWORK_SEEDS:

@@ -401,6 +401,7 @@ STEPS = {
     "do nothing": StepKind(let_time_pass, 0),
     "afflict the source": StepKind(mishaps.afflict_source, 0, {"ailment": ("is stuck", "is stuck", "lags", "is slow"), "seconds": (200, 600)}),
     "suffer an outage": StepKind(mishaps.suffer_outage, 0, {"outage": tuple(OUTAGES), "seconds": (240, 40, 400)}),
+    "lose the signer": StepKind(mishaps.lose_signer, 0, {"seconds": (100, 40, 180)}),
     "fail over": StepKind(fail_over, 0, {"outage": tuple(OUTAGES), "seconds": (120, 240), "overlap_s": (150, 30)}),
     "spoil a hook": StepKind(mishaps.spoil_hook, 0, {"hook": (*HOOKS, HEALTH), "way": ("fails", "lingers"), "seconds": (5, 100, 240), "by": OCCASIONS}),
     "fail a start": StepKind(mishaps.fail_next_start, 0, {"by": (*OCCASIONS, "reboot --now --wait")}),

@@ -40,6 +40,7 @@ HOST_DIMENSIONS: dict[str, dict[str, int]] = {
     # Only the stories of mishaps have the second value.
     "link": {"steady": 1, "can fail": 0},
     "hooks": {"none": 1, "all": 0},
+    "remote_signer": {"no": 1, "yes": 0},  # only signer_stories.py draws the second
 }
 # The weights of seeds above 2600. Lower seeds keep their stories, since suites and broken variants name them.
 FURTHER_DIMENSIONS = HOST_DIMENSIONS | {

@@ -39,6 +39,7 @@ from tests.chaos.pair_table import (
 )
 from tests.chaos.pairs import IN_PROGRESS, format_pair, name_happening
 from tests.chaos.seeds import MISHAP_SEEDS, PAIR_SEEDS, draw_any_story
+from tests.chaos.signer_stories import SIGNER_SEEDS
 from tests.chaos.steps import STEPS
 
 OLD, NEW = Version("v0.4.13", 1300, "v0.4.13"), Version("v0.4.14", 1401, "v0.4.14")
@@ -199,7 +200,7 @@ def test_the_seeds_aim_at_nearly_all_pairs():
 
 
 def test_each_step_has_the_arguments_that_it_takes():
-    for seeds, kinds in ((PAIR_SEEDS, STEPS), (MISHAP_SEEDS[0], STEPS), ((*range(10001, 10301), *range(100001, 100049)), NETWORK_STEPS)):
+    for seeds, kinds in ((PAIR_SEEDS, STEPS), ((*MISHAP_SEEDS[0], *SIGNER_SEEDS), STEPS), ((*range(10001, 10301), *range(100001, 100049)), NETWORK_STEPS)):
         for step in (step for seed in seeds for step in draw_any_story(seed).steps):
             inspect.signature(kinds[step["do"]].run).bind("host", **{name: value for name, value in step.items() if name not in STEP_KEYS})
 

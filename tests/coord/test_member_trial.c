@@ -63,6 +63,26 @@ static void it_exits_again_and_again(void **state)
     assert_rolled_back(w);
 }
 
+/* Exits for a remote signer that is away are not counted, and the verdict still ends the trial. */
+static void excused_exits_do_not_count(void **state)
+{
+    (void)state;
+    struct member_world *w = world_begin_turn(&world, COORD_PAUSED);
+    w->node.catching_up = true;
+    world_block(w);
+    w->node.catching_up = true;
+    world_tell_node(w);
+    for (int i = 0; i < 5; i++) {
+        world_event(w, (struct coord_event){.kind = EVENT_RUNTIME, .runtime = {STEP_NONE, true}});
+        world_block(w);
+    }
+    assert_int_equal(coord_memory(&w->core)->attempts, 0);
+    assert_int_equal(w->restores, 0);
+    w->node.stalled = true;
+    world_tell_node(w);
+    assert_rolled_back(w);
+}
+
 /* Exits count even if the node was reported down first, and is already being started again. */
 static void exits_count_while_it_is_started(void **state)
 {
@@ -645,6 +665,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(it_exits_again_and_again),
+        TEST(excused_exits_do_not_count),
         TEST(a_signature_during_a_rollback_does_not_end_the_turn_later),
         TEST(exits_count_while_it_is_started),
         TEST(exits_survive_the_agent),

@@ -17,6 +17,12 @@ void guard_end_step(struct agent *a, enum coord_step_kind step, bool ok)
     (void)a, (void)step, (void)ok;
 }
 
+bool guard_explain_exit(struct agent *a)
+{
+    (void)a;
+    return true;
+}
+
 void guard_poll_signing_state(struct agent *a, bool at_once)
 {
     (void)a, (void)at_once;

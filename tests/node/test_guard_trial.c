@@ -4,6 +4,8 @@
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 
 #include <cmocka.h>
 
@@ -129,6 +131,88 @@ static void the_log_is_read_on_an_idle_chain_during_a_trial(void **state)
     guard_forget_failure_cause(agent);
     assert_int_equal(agent->guard.cause.rejection.kind, FAILURE_NONE);
     assert_true(file_remove(agent_dir(agent), "node.log"));
+}
+
+/* --- a remote signer --- */
+
+#define NO_SIGNER "Error: error with private validator socket client: can't get pubkey: send: EOF\n"
+
+static void append_to_file(const char *name, const char *text)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/%s", agent_dir(agent), name);
+    FILE *file = fopen(path, "a");
+    assert_non_null(file);
+    assert_true(fputs(text, file) >= 0 && fclose(file) == 0);
+}
+
+static void set_path(enum setting setting, const char *name)
+{
+    char path[PATH_MAX];
+    struct fault fault;
+    snprintf(path, sizeof path, "%s%s", agent_dir(agent), name);
+    assert_true(settings_read_flag((struct settings *)agent->settings, setting, path, &fault));
+}
+
+/* The node logs `text` and exits, long after its previous exit. Returns whether its signer gets the blame. */
+static bool is_exit_excused(const char *text)
+{
+    agent->guard.cause.signer.seen_ms -= MINUTE_MS;
+    append_to_file("node.log", text);
+    assert_true(guard_explain_exit(agent));
+    return agent->guard.cause.signer.has_caused_exit;
+}
+
+static void each_exit_for_the_signer_needs_a_line_of_its_own(void **state)
+{
+    (void)state;
+    set_path(SETTING_PROCESS_LOG, "/node.log");
+    guard_load_failure_cause(agent);
+    begin_install();
+    assert_true(is_exit_excused(NO_SIGNER "Usage:\n  noded start [flags]\n"));
+    assert_true(is_exit_excused("{\"err\":\"Error with private validator grpc client\"}\r\n"));
+    assert_true(guard_is_signer_away(agent));
+    assert_false(is_exit_excused(""));
+    assert_false(guard_is_signer_away(agent));
+    assert_false(is_exit_excused(NO_SIGNER "panic: nil pointer dereference\n"));
+    assert_false(
+        is_exit_excused(NO_SIGNER "INF SignerListener: Connected\nError: no such store\n"));
+    assert_true(is_exit_excused("\033[31mERR\033[0m SignerListener: Ping timeout\n"));
+    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_RESTORE);
+    assert_false(guard_has_version_failed(agent, "v2"));
+
+    set_path(SETTING_PROCESS_HOME, ""); /* which names no remote signer */
+    record->stage = TRIAL_INSTALLED;
+    assert_false(is_exit_excused(NO_SIGNER));
+    assert_true(file_remove(agent_dir(agent), "node.log"));
+}
+
+static void the_signers_socket_is_removed_only_if_no_one_listens(void **state)
+{
+    (void)state;
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    char folder[PATH_MAX];
+    snprintf(folder, sizeof folder, "%s/config", agent_dir(agent));
+    assert_int_equal(mkdir(folder, S_IRWXU), 0);
+    append_to_file("config/config.toml", "priv_validator_laddr = \"unix://config/kms\"\n");
+    set_path(SETTING_PROCESS_HOME, "");
+    struct fault fault;
+    assert_true(settings_read_flag((struct settings *)agent->settings, SETTING_RUNTIME_DRIVER,
+                                   "process", &fault));
+    snprintf(address.sun_path, sizeof address.sun_path, "%.100s/kms", folder);
+    int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0);
+    assert_int_equal(bind(listener, (struct sockaddr *)&address, sizeof address), 0);
+    assert_int_equal(listen(listener, 1), 0);
+    guard_remove_stale_socket(agent);
+    assert_int_equal(access(address.sun_path, F_OK), 0);
+    assert_true(accept(listener, NULL, NULL) < 0); /* the node would take that for its signer */
+    close(listener);
+    guard_remove_stale_socket(agent);
+    assert_int_not_equal(access(address.sun_path, F_OK), 0);
+    append_to_file("config/kms", "no socket");
+    guard_remove_stale_socket(agent);
+    assert_true(unlink(address.sun_path) == 0 && file_remove(folder, "config.toml"));
+    assert_int_equal(rmdir(folder), 0);
 }
 
 /* --- the share of signatures --- */
@@ -398,6 +482,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_rejected_proposal_is_no_failure),
         TEST(the_log_is_read_on_an_idle_chain_during_a_trial),
+        TEST(each_exit_for_the_signer_needs_a_line_of_its_own),
+        TEST(the_signers_socket_is_removed_only_if_no_one_listens),
         TEST(a_logged_failure_withholds_the_pass),
         TEST(the_limit_runs_from_a_logged_failure),
         TEST(a_version_that_was_given_up_does_not_lower_the_bar),

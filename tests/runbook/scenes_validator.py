@@ -425,6 +425,18 @@ def signs_nothing(world: World) -> Acts:
     return {"restart it|check its signer": lambda: world.take_back(0)}
 
 
+@scene("report_missing_signer", says="no connection to its remote signer", chains=("cosmos",))
+def signer_lost(world: World) -> Acts:
+    """The node loses its remote signer, and hangs."""
+    home = world.devnet().home_of(0)
+    config = home / "config/config.toml"
+    config.write_text(f'priv_validator_laddr = "tcp://127.0.0.1:26659"\n{config.read_text()}')
+    world.ready(0, world.in_its_hands())
+    world.never = "stagger reboot"
+    (home / "signer-away").touch()
+    return {"start the signer": (home / "signer-away").unlink}
+
+
 @scene("check_missed_blocks", "it has missed", informs=True)
 def now_and_then(world: World) -> None:
     """The node goes down and returns several times."""

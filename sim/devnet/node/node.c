@@ -27,6 +27,7 @@
 #include "sim/devnet/node/fault.h"
 #include "sim/devnet/node/heights.h"
 #include "sim/devnet/node/http.h"
+#include "sim/devnet/node/remote_signer.h"
 #include "sim/devnet/node/rpc.h"
 #include "sim/devnet/node/signer.h"
 #include "sim/devnet/wire.h"
@@ -52,11 +53,13 @@ struct node {
     struct devnet_signer signer;
     struct devnet_rpc rpc;
     zmq_pollitem_t signals;
-    bool replaying; /* the log that was there at the start */
-    bool slicing;   /* a timer goes on with it */
-    bool new_block; /* seen since the start */
-    bool up;        /* the chain process is there */
-    bool failed;    /* the chain's end was said */
+    bool replaying;        /* the log that was there at the start */
+    bool slicing;          /* a timer goes on with it */
+    bool new_block;        /* seen since the start */
+    bool up;               /* the chain process is there */
+    bool failed;           /* the chain's end was said */
+    bool lacks_signer;     /* remote_signer.h */
+    bool is_asked_to_stop; /* by a signal that has come in the meantime */
     uint32_t ticks;
     int64_t start_ms, heard_ms; /* monotonic */
     int64_t chain_height;       /* the log's head as the chain process says */
@@ -176,7 +179,7 @@ static int64_t last_block(const struct node *node)
 
 static bool takes_part(const struct node *node)
 {
-    return node->ledger->applied && node->fault.kind != FAULT_NO_BLOCKS &&
+    return node->ledger->applied && node->fault.kind != FAULT_NO_BLOCKS && !node->lacks_signer &&
            node->ledger->head < last_block(node) && !node_peers_is_cut_off(&node->rpc.peers);
 }
 
@@ -298,6 +301,8 @@ static int follow(struct node *node)
     int64_t offered = node->rpc.peers.last_block;
     int64_t left = (wanted < offered ? wanted : offered) - node->ledger->head;
     uint32_t slice = left > SLICE_BLOCKS ? SLICE_BLOCKS : left > 0 ? (uint32_t)left : 0;
+    if (node->lacks_signer)
+        return 0;
     if (node->fault.kind == FAULT_OTHER_HASH && !node->replaying && slice > 1)
         slice = 1; /* it may be the last */
     if (!devnet_ledger_follow(node->ledger, slice, &fault)) {
@@ -490,12 +495,34 @@ static int on_mail(zloop_t *loop, zsock_t *socket, void *context)
 
 /* --- time and signals --- */
 
+static int stop_for_signal(struct node *node)
+{
+    say(node, "is stopped by a signal at block %" PRId64, node->ledger->head);
+    return stop(node, 0);
+}
+
+/* Notices that the remote signer is lost or back, and logs what a real node does. */
+static void ping_remote_signer(struct node *node)
+{
+    bool was_lost = node->lacks_signer;
+    node->lacks_signer = !node->replaying && remote_signer_is_away(node->start->home);
+    if (node->lacks_signer != was_lost)
+        send_hello(node);
+    if (node->lacks_signer && node->ticks % (REMOTE_SIGNER_TIMEOUT_MS / TICK_MS) == 0)
+        say(node, "ERR SignerListener: Ping timeout module=privval");
+    else if (was_lost && !node->lacks_signer)
+        say(node, "INF SignerListener: Connected module=privval");
+}
+
 static int on_tick(zloop_t *loop, int timer, void *context)
 {
     struct node *node = context;
     int64_t now_ms = zclock_mono();
     (void)loop;
     (void)timer;
+    ping_remote_signer(node);
+    if (node->is_asked_to_stop && !node->lacks_signer)
+        return stop_for_signal(node);
     if (node->up && now_ms - node->heard_ms >= DEVNET_SILENT_MS) {
         node->up = false;
         say(node, "the chain process is silent; what is asked is answered from the log");
@@ -517,8 +544,8 @@ static int on_signal(zloop_t *loop, zmq_pollitem_t *item, void *context)
     (void)loop;
     if (read(item->fd, &info, sizeof info) != (ssize_t)sizeof info)
         return 0;
-    say(node, "is stopped by a signal at block %" PRId64, node->ledger->head);
-    return stop(node, 0);
+    node->is_asked_to_stop = true;
+    return node->lacks_signer ? 0 : stop_for_signal(node);
 }
 
 /* --- start and end --- */
@@ -610,6 +637,10 @@ int devnet_node_main(const struct devnet_node *start)
     if (node.fault.kind == FAULT_NO_START) {
         say(&node, "panic: %s", node.fault.words);
         return 2;
+    }
+    if (!remote_signer_await(start->home, &fault)) {
+        say(&node, "%s", fault.text);
+        return 1;
     }
     (void)mallopt(M_ARENA_MAX, 1); /* ZeroMQ's threads keep nothing that is worth an arena */
     node.signals =

@@ -60,11 +60,13 @@ from .node import ACTOR_VARIABLE, APP_SETTINGS, Nodes
 from .node_log import NodeLog
 from .node_user import NodeUser
 from .page_cache import PageCache
+from .remote_signer import ADDRESS
 from .source import Source, write_peers
 from .supervisor import Driver
 
 DRIVERS: dict[str, type[Driver]] = {"process": ProcessDriver, "systemd": SystemdDriver, "docker": DockerDriver, "command": CommandDriver}
 BOOT_ID = Path("/run/chaos/boot_id")
+NODE_LOG = Path("/var/log/node.log")
 COMMAND_PATIENCE_S = 15 * 60  # then the operator presses Ctrl-C
 GLANCE_S = 0.001  # an agent that can answer takes no time
 WORK_POLL_S = 30
@@ -176,6 +178,8 @@ class Host:
         settings = (HOME / "config/config.toml").read_text()
         if self.drawn["database"] == "db_dir":
             settings = settings.replace('db_dir = "data"', f'db_dir = "{FAST_DISK}/db"')
+        if self.drawn["remote_signer"] == "yes":
+            settings = f'priv_validator_laddr = "{ADDRESS}"\n' + re.sub(r"(?m)^priv_validator_laddr.*\n", "", settings)
         (HOME / "config/config.toml").write_text(f'priv_validator_state_file = "{self.drawn["state_file"]}"\n{settings}')
         self.disks.protect_file(HOME / "config/priv_validator_key.json")
         is_all_in_data = all(folder.resolve().is_relative_to((HOME / "data").resolve()) for folder in self.disks.places.values())
@@ -200,6 +204,9 @@ class Host:
             options += ["--others", self.source.url, "--node-home", str(HOME)]  # setup sees the source's process too
         if self.drawn["backups"] == "other disk":
             options += ["--process-backup-dir", str(BACKUP_DISK)]
+        if self.drawn["remote_signer"] == "yes" and isinstance(self.driver, CommandDriver):  # only the node's log tells of its signer
+            self.driver.log.copy_to(NODE_LOG)
+            options += ["--process-log", str(NODE_LOG)]
         if self.drawn["backups"] == "off":
             options += ["--process-backups", "0"]
         if self.drawn["group"] != "none":

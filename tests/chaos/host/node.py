@@ -22,6 +22,7 @@ from ..recorder import Recorder
 from .disks import HOME, MARK_FILE, TABLE, Disks, name_table, write_mark
 from .node_user import NodeUser
 from .page_cache import mark_synced
+from .remote_signer import LAST_WORDS, RemoteSigner
 
 ACTOR_VARIABLE = "CHAOS_ACTOR"  # who has started a process; stagger's processes do not have it
 APP_SETTINGS = HOME / "config/app.toml"
@@ -65,6 +66,7 @@ class Nodes:
         self.stuck_heights: dict[str, int] = {}  # by version
         self.started, self.stopping = asyncio.Event(), asyncio.Event()  # each is set for an instant
         self.will_fail_start = False
+        self.signer = RemoteSigner(network, recorder)
 
     def take_start_failure(self, by: Actor) -> bool:
         """Returns whether this start is the one that has to fail. A supervisor asks first, and otherwise the node exits."""
@@ -137,9 +139,19 @@ class Node:
             if self.nodes.take_start_failure(self.run.by):
                 raise Panic("failed to listen on 127.0.0.1:26657: bind: address already in use")
             await self.open_data()
-            await behave(self)
+            if await self.nodes.signer.connects_in_time():
+                await behave(self)
+            else:
+                self.exit_without_signer()
         except (Panic, OSError) as error:
             self.panic(error)
+
+    def exit_without_signer(self) -> None:
+        """It is no panic, which would excuse a rollback."""
+        self.nodes.recorder.log("node", f"{self.version.name} exits without its signer")
+        self.puppet.say(LAST_WORDS)
+        self.puppet.tell("exit 1")
+        pulse(self.nodes.stopping)
 
     async def listen(self) -> None:
         while (line := await self.puppet.read_line()) is not None:
@@ -164,7 +176,7 @@ class Node:
             self.run.asked_to_stop_at = min(self.run.asked_to_stop_at, now())
             pulse(self.nodes.stopping)
             if not self.ignores_sigterm:
-                asyncio.get_running_loop().call_later(self.shutdown_s, self.shut_down)
+                self.schedule_shutdown()
         elif line == f"!ended {HALTED_STATUS}":
             self.puppet.tell(f"exit {HALTED_STATUS}")
             pulse(self.nodes.stopping)
@@ -175,6 +187,11 @@ class Node:
             self.answers.put_nowait(line)
         elif is_alive(self.puppet.pid):
             self.copy_output(line)
+
+    def schedule_shutdown(self) -> None:
+        """A node that has lost its signer begins to shut down only when that is back."""
+        hangs = self.is_serving and self.nodes.signer.is_away and is_alive(self.puppet.pid)
+        asyncio.get_running_loop().call_later(self.shutdown_s, self.schedule_shutdown if hangs else self.shut_down)
 
     def shut_down(self) -> None:
         if is_alive(self.puppet.pid):

@@ -1,5 +1,6 @@
 """Keeps the node's output with its times, as the journal and the Docker Engine do."""
 import bisect
+from pathlib import Path
 
 from ..machine.clock import EPOCH_S, now
 
@@ -8,10 +9,20 @@ class NodeLog:
     def __init__(self) -> None:
         self.lines: list[str] = []
         self.times: list[float] = []
+        self.file: Path | None = None
+
+    def copy_to(self, file: Path) -> None:
+        """Writes all further lines to a file too, as supervisord does."""
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.touch()
+        self.file = file
 
     def append(self, line: str) -> None:
         self.lines.append(line)
         self.times.append(EPOCH_S + now())
+        if self.file:
+            with self.file.open("a") as file:
+                file.write(f"{line.rstrip()}\n")
 
     def list_lines(self, since: float = 0) -> list[str]:
         """Returns the lines from that Unix time on."""

@@ -29,6 +29,8 @@ from .facts import (
 )
 from .quiet import list_noise
 
+SIGNER_NAMED_S = 60
+
 
 def find_false_calm(history: History, status: Status, blocks: list[Block]) -> Violation | None:
     run = history.find_run(status.at)
@@ -121,6 +123,14 @@ def list_false_all_clears(history: History) -> Violations:
             yield Violation(command.ended_at, "`backup restore` has succeeded, and the data are not whole", excuses=excuse(history, 0, command.at, "data-by-hand"))
 
 
+def find_unnamed_signer(history: History, status: Status, blocks: list[Block]) -> Violation | None:
+    since = status.at - SIGNER_NAMED_S
+    if not any(period.since <= since and status.at < period.until for period in history.signer_absences) or \
+            any("remote signer" in concern["text"] and concern["level"] == "critical" for concern in status.answer.get("concerns", [])):
+        return None
+    return Violation(status.at, "no alarm names the remote signer that is away", excuses=excuse(history, since, status.at, "agent-new"))
+
+
 def list_late_commands(history: History) -> Violations:
     for status in history.statuses:
         for concern in status.answer.get("concerns", []):
@@ -130,7 +140,7 @@ def list_late_commands(history: History) -> Violations:
 
 def check_true_status(history: History) -> Violations:
     yield from list_late_commands(history)
-    for find in (find_false_calm, find_missing_alarm, find_false_role, find_false_restore, find_false_roll_call):
+    for find in (find_false_calm, find_missing_alarm, find_false_role, find_false_restore, find_false_roll_call, find_unnamed_signer):
         yield from list_lasting_faults(history, find)
     yield from list_false_all_clears(history)
     yield from list_noise(history)

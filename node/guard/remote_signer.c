@@ -1,0 +1,112 @@
+/* Notices that the node lacks its remote signer, such as tmkms. The node then exits a few seconds
+ * after each start, or hangs if it was running, and its version is not to blame for either. Only
+ * the node's log tells: cause.c reads it, and passes each line on once. */
+#include <errno.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "node/base/disk.h"
+#include "node/base/node_options.h"
+#include "node/base/rights.h"
+#include "node/guard/guard.h"
+#include "node/home/places.h"
+
+/* A node repeats its complaint every few seconds, or once in each start. */
+#define AWAY_MS 180000
+/* The line of a node's next exit can be read together with that of the previous one. */
+#define SAME_SEARCH_MS 10000
+#define UNIX_SCHEME "unix://"
+
+bool guard_might_sign_remotely(const struct agent *agent)
+{
+    const char *home = place_home(agent->settings);
+    return !home || place_signs_remotely(home) ||
+           settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
+}
+
+void guard_take_signer_news(struct agent *agent, const char *line)
+{
+    struct guard_remote_signer *signer = &agent->guard.cause.signer;
+    char text[FAILURE_TEXT_MAX];
+    enum signer_news news = reason_read_signer_news(line, text);
+    if (news == SIGNER_IS_NOT_TO_BLAME)
+        signer->line[0] = '\0';
+    if (news != SIGNER_IS_AWAY || (!signer->is_in_search && !guard_might_sign_remotely(agent)))
+        return;
+    memcpy(signer->line, text, sizeof text);
+    signer->seen_ms = zclock_mono();
+    signer->is_line_new = signer->is_in_search = true;
+}
+
+bool guard_is_signer_away(const struct agent *agent)
+{
+    const struct guard_remote_signer *signer = &agent->guard.cause.signer;
+    return *signer->line && zclock_mono() - signer->seen_ms < AWAY_MS;
+}
+
+void guard_judge_exit(struct agent *agent)
+{
+    struct guard_remote_signer *signer = &agent->guard.cause.signer;
+    signer->has_caused_exit =
+        *signer->line && (signer->is_line_new || zclock_mono() - signer->seen_ms < SAME_SEARCH_MS);
+    signer->is_line_new = false;
+    if (!signer->has_caused_exit)
+        signer->line[0] = '\0';
+}
+
+/* --- the socket --- */
+
+/* Returns whether the path is a socket on which no process listens. It asks with a datagram socket,
+ * which a listening node refuses as of the wrong type. The node would take a stream for its signer. */
+static bool is_stale_socket(const char *path)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    struct stat about;
+    if (strlen(path) >= sizeof address.sun_path || lstat(path, &about) != 0 ||
+        !S_ISSOCK(about.st_mode))
+        return false;
+    memcpy(address.sun_path, path, strlen(path));
+    int OPENED probe = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    return probe >= 0 && connect(probe, (const struct sockaddr *)&address, sizeof address) != 0 &&
+           errno == ECONNREFUSED;
+}
+
+/* Removes a stale socket as the owner of the home, who can choose its path. Returns whether it did. */
+static bool remove_if_stale(const char *home, const char *path)
+{
+    RIGHTS_FOR(home);
+    return is_stale_socket(path) && unlink(path) == 0;
+}
+
+/* Removes the stale socket that the node knows as `given`, and writes its path on the host. A
+ * container has the home under a different name, so each end of the path is tried in the home. */
+static bool remove_node_socket(const char *home, const char *given, bool is_in_container,
+                               char path[PLACE_MAX])
+{
+    bool is_relative = *given != '/';
+    text_fit(path, PLACE_MAX, "%s%s%s", is_relative ? home : "", is_relative ? "/" : "", given);
+    if (remove_if_stale(home, path))
+        return true;
+    for (const char *end = given; is_in_container && (end = strchr(end, '/')) != NULL; end++) {
+        text_fit(path, PLACE_MAX, "%s%s", home, end);
+        if (remove_if_stale(home, path))
+            return true;
+    }
+    return false;
+}
+
+void guard_remove_stale_socket(struct agent *agent)
+{
+    const struct runtime_driver *driver = runtime_driver(agent->settings);
+    const char *home = place_home(agent->settings);
+    char address[NODE_CONFIG_VALUE_MAX], path[PLACE_MAX];
+    if (home && driver->starts && node_options_find_value(home, "priv_validator_laddr", address) &&
+        strncmp(address, UNIX_SCHEME, strlen(UNIX_SCHEME)) == 0 &&
+        remove_node_socket(home, address + strlen(UNIX_SCHEME), driver->takes_image, path))
+        agent_say(agent, LEVEL_INFO,
+                  "removed %.200s, the socket for the remote signer that the node has left behind",
+                  path);
+}
