@@ -20,6 +20,7 @@
 #include "proto/base/stranger.h"
 
 #define VERSION_MS 20000
+#define SLOW_VERSION_MS 120000              /* for each further try, after one has timed out */
 #define DIGEST_MS 600000                    /* a disk may be slow */
 #define FETCH_MS (INT64_C(7) * 3600 * 1000) /* longer than a download may take */
 #define AGAIN_FIRST_MS 60000                /* after a download that failed */
@@ -42,6 +43,7 @@ struct ready {
     char path[COSMOVISOR_PATH_MAX];
     struct stat tested_file; /* the file to which the state refers */
     bool lacks_preupgrade;
+    bool is_slow; /* its command `version` has timed out, as on a busy host, and is repeated */
     bool is_confirmed, is_confined;       /* the plan is confirmed; the latest test was sandboxed */
     char untried_reason[ERRAND_LINE_MAX]; /* why that proves nothing, or "" */
     bool wanted;                          /* an image or command did not run: download it */
@@ -190,7 +192,7 @@ static void on_digest_computed(void *owner, bool ok, const char *text)
     ready->errand = NULL;
     quote_shorten_program_paths(ready->line, ready->path);
     quote_shorten_program_paths(ready->untried_reason, ready->path);
-    if (ok && *ready->untried_reason)
+    if (ok && *ready->untried_reason && ready->is_confined)
         report_untried(ready, ready->untried_reason);
     else if (ok && strncmp(ready->line, "sha256 ", strlen("sha256 ")) == 0 &&
              hex_decode(digits, strlen(digits), ready->digest, HASH_SIZE))
@@ -213,7 +215,9 @@ static void on_version_command_ended(void *owner, bool ok, const char *text)
     /* The Engine's own status says that the image is missing; any other can come from the missing
      * mounts. */
     bool proves_nothing = !ok && ready->is_confined && strcmp(text, "ended with status 125") != 0;
-    ready->wanted = !ok && !proves_nothing;
+    ready->is_slow =
+        !ok && !proves_nothing && strncmp(text, "took longer", strlen("took longer")) == 0;
+    ready->wanted = !ok && !proves_nothing && !ready->is_slow;
     quote_shorten_program_paths(ready->line, ready->path);
     if (ready->is_confined)
         stranger_disarm_text(ready->line);
@@ -222,6 +226,11 @@ static void on_version_command_ended(void *owner, bool ok, const char *text)
                     *ready->line ? "; it says: " : "", ready->line);
     if (proves_nothing)
         report_untried(ready, fault.text);
+    else if (ready->is_slow)
+        set_state(
+            ready, READY_UNTRIED,
+            "%.200s is in place, but its command version %s, as on a busy host; it is tried again",
+            ready->path, text);
     else if (!ok)
         set_state(ready, READY_UNFIT, "%.200s does not run here: its command version %s%s%s",
                   ready->path, text, *ready->line ? "; it says: " : "", ready->line);
@@ -237,7 +246,7 @@ static bool is_same_file(const struct stat *a, const struct stat *b)
            a->st_mtim.tv_sec == b->st_mtim.tv_sec && a->st_mtim.tv_nsec == b->st_mtim.tv_nsec;
 }
 
-/* Tests the binary once for each state of its file. One from a plan that is not confirmed runs
+/* Tests the binary once for each state of its file, and again after a timeout. One from a plan that is not confirmed runs
  * only in the sandbox. */
 static void test_binary_if_changed(struct ready *ready)
 {
@@ -245,8 +254,13 @@ static void test_binary_if_changed(struct ready *ready)
     struct fault fault;
     char version[] = "version", name[SHELL_TEXT_MAX];
     char *argv[] = {ready->path, version, NULL};
-    if (stat(ready->path, &now) != 0 || is_same_file(&now, &ready->tested_file))
+    if (stat(ready->path, &now) != 0)
         return;
+    bool is_repeated = is_same_file(&now, &ready->tested_file);
+    if (is_repeated && !ready->is_slow)
+        return;
+    int64_t timeout_ms = is_repeated ? SLOW_VERSION_MS : VERSION_MS;
+    ready->is_slow = false;
     ready->tested_file = now;
     ready->lacks_preupgrade = false;
     ready->version[0] = '\0';
@@ -257,8 +271,8 @@ static void test_binary_if_changed(struct ready *ready)
         cosmovisor_executable(ready->config.tree, ready->name, ready->path, &fault) &&
         (ready->is_confined
              ? start_prepare_command(ready, NULL, on_digest_computed, &fault)
-             : start_child(ready, argv, false, VERSION_MS, on_version_command_ended, &fault)))
-        ready->state = READY_TESTING;
+             : start_child(ready, argv, false, timeout_ms, on_version_command_ended, &fault)))
+        ready->state = is_repeated ? ready->state : READY_TESTING;
     else
         set_state(ready, READY_UNFIT,
                   "%.250s; `stagger upgrade prepare --name %.90s --file FILE` replaces it",

@@ -213,6 +213,9 @@ static int test_binary(struct command_call *call, const char *folder)
         stranger_disarm_text(fault.text);
     if (!runs && args->is_confined && !is_certain)
         return report_not_tried("in the sandbox, ", fault.text);
+    if (!runs && status == PROGRAM_TIMED_OUT)
+        return report_not_tried("the host might be busy, and the agent tries it again; ",
+                                fault.text);
     if (!runs)
         return command_fail(call, COMMAND_FAILED, "it is in place, but does not run here: %s",
                             fault.text);
