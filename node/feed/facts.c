@@ -17,6 +17,7 @@ static void *list_keep(struct feed *feed, const void *list, size_t count, size_t
 static struct facts facts_keep(struct feed *feed, struct facts facts)
 {
     facts.missing = list_keep(feed, facts.missing, facts.missing_count, sizeof *facts.missing);
+    facts.nil = list_keep(feed, facts.nil, facts.nil_count, sizeof *facts.nil);
     facts.changes = list_keep(feed, facts.changes, facts.change_count, sizeof *facts.changes);
     facts.deeds = list_keep(feed, facts.deeds, facts.deed_count, sizeof *facts.deeds);
     return facts;
@@ -41,6 +42,7 @@ static bool find_missing(const struct set *signers, const struct commit *last, s
         return fault_set(fault, "last_commit.signatures: %u, but the set of that block has %u",
                          last->count, signers->count);
     facts->missing = feed_room(NULL, last->count, sizeof *facts->missing);
+    facts->nil = feed_room(NULL, last->count, sizeof *facts->nil);
     for (uint32_t i = 0; i < last->count; i++) {
         const struct commit_sig *sig = &last->sigs[i];
         if (sig->flag != COMMIT_ABSENT &&
@@ -51,6 +53,8 @@ static bool find_missing(const struct set *signers, const struct commit *last, s
                              i);
         if (sig->flag != COMMIT_FOR_BLOCK)
             facts->missing[facts->missing_count++] = signers->index[i];
+        if (sig->flag == COMMIT_NIL)
+            facts->nil[facts->nil_count++] = signers->index[i];
     }
     return true;
 }
@@ -155,6 +159,7 @@ bool feed_facts_add(struct feed *feed, struct slot *slot, const struct set *afte
     if (slot->full && feed->before &&
         !find_missing(feed->before, &slot->block.last_commit, &facts, fault)) {
         free(facts.missing);
+        free(facts.nil);
         return false;
     }
     find_changes(feed, feed->now, after, &facts);
@@ -166,6 +171,7 @@ bool feed_facts_add(struct feed *feed, struct slot *slot, const struct set *afte
     }
     feed->facts[feed->fact_count++] = facts_keep(feed, facts);
     free(facts.missing);
+    free(facts.nil);
     free(facts.changes);
     free(slot->deeds);
     slot->deeds = NULL;

@@ -144,7 +144,18 @@ struct feed_validator {
     struct height pause;     /* latest pause of it that happened; HEIGHT_NONE */
     struct instant pause_ms; /* header time of that block */
     struct silence silence;  /* of a member */
+    /* Bit i: the last commit in block nil_at - i has its vote for nil. Blocks of a kept view have no bit. */
+    uint64_t nil_votes;
+    struct height nil_at;
 };
+
+/* Returns whether the last commit in block `h` has the validator's vote for nil. That helps no block, so the view
+ * has it as missing. But the chain counts it as signed, and it brings jail no closer. */
+static inline bool feed_has_voted_nil(const struct feed_validator *known, struct height h)
+{
+    return h.n <= known->nil_at.n && known->nil_at.n - h.n < 64 &&
+           (known->nil_votes >> (known->nil_at.n - h.n) & 1) != 0;
+}
 
 /* One's own node, by its latest status. */
 struct feed_own {

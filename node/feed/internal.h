@@ -86,9 +86,10 @@ struct facts {
     struct instant time;
     uint8_t hash[HASH_SIZE];
     uint32_t *missing;
+    uint32_t *nil; /* those of them that have voted for nil */
     struct view_change *changes;
     struct deed *deeds;
-    uint32_t missing_count, change_count, deed_count;
+    uint32_t missing_count, nil_count, change_count, deed_count;
     bool unproved; /* nobody gives the results */
 };
 

@@ -103,6 +103,16 @@ static void note_silence(struct feed *feed, const struct facts *facts)
     }
 }
 
+static void note_nil_votes(struct feed *feed, const struct facts *facts)
+{
+    for (uint32_t i = 0; i < facts->nil_count; i++) {
+        struct feed_validator *known = &feed->seen[facts->nil[i]].known;
+        uint64_t blocks = facts->height.n - known->nil_at.n;
+        known->nil_votes = (blocks < 64 ? known->nil_votes << blocks : 0) | 1;
+        known->nil_at = facts->height;
+    }
+}
+
 static void give_results(struct feed *feed, const struct facts *facts, const struct facts *next)
 {
     uint32_t count = list_txs(feed, facts);
@@ -133,6 +143,7 @@ static void give_block(struct feed *feed, const struct facts *facts, struct inst
     };
     note_changes(feed, facts, decided);
     note_silence(feed, facts);
+    note_nil_votes(feed, facts);
     const struct draw *draw = view_block(feed->view, &block);
     feed->results_due = true;
     feed_keep_hash(feed, facts->height, facts->hash);

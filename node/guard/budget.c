@@ -160,6 +160,17 @@ static void track_past_signatures(struct agent *agent, struct instant time, bool
         trial->is_proven = true;
 }
 
+/* Returns whether the validator has voted for nil in this block's commit. That shows no working version,
+ * but costs nothing of the budget. It is known only of blocks that the agent follows. */
+static bool has_voted_nil(const struct agent *agent, const struct view *view, struct height height)
+{
+    uint32_t self = view_find(view, agent->self.validator);
+    if (!agent->feed || !agent->follow.ready || self == VALIDATOR_NONE)
+        return false;
+    const struct feed_validator known = feed_validator(agent->feed, self);
+    return feed_has_voted_nil(&known, height);
+}
+
 void guard_count_block(struct agent *agent, const struct view *view, struct height height)
 {
     /* A block that has just been made is dated by this host's clock, which the estimates use
@@ -179,6 +190,8 @@ void guard_count_block(struct agent *agent, const struct view *view, struct heig
         record->account.missed += height.n - record->counted.n - 1;
     if (counts && sign != '.')
         verdict_count_block(&record->account, &trial->evidence, sign == '1');
+    if (counts && sign == '0' && has_voted_nil(agent, view, height))
+        record->account.missed = missed;
     if (!agent->follow.ready)
         track_past_signatures(agent, pulse->time, sign == '1');
     struct instant at = is_new ? agent_now() : pulse->time;

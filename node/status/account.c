@@ -13,20 +13,27 @@ static bool advise_funding(const struct agent *agent, uint64_t fees, const char 
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
     const char *denom = chain_denom(agent->chain);
-    char account[BECH32_TEXT_MAX], amount[128], line[SHELL_TEXT_MAX];
+    char account[BECH32_TEXT_MAX], amount[128], fee[128] = "FEE", line[SHELL_TEXT_MAX];
+    uint64_t transfer_fee;
+    struct fault unknown;
     if (fees <= facts->balance || !denom ||
         !bech32_encode(chain_prefix(agent->chain), agent->self.account, ACCOUNT_ADDRESS_SIZE,
                        account))
         return false;
     uint64_t wanted = fees > facts->turn_fees ? fees : facts->turn_fees;
     snprintf(amount, sizeof amount, "%" PRIu64 "%.100s", wanted - facts->balance, denom);
+    /* A join is a transfer too. */
+    if (facts->properties_at.known &&
+        chain_fee(chain_driver_of(agent->chain), TX_DO_JOIN, &facts->properties, &facts->fees,
+                  &transfer_fee, &unknown))
+        snprintf(fee, sizeof fee, "%" PRIu64 "%.100s", transfer_fee, denom);
     advice->remedy = SHELL_LINE("sekaid", "tx", "bank", "send", "WALLET", account, amount,
-                                "--chain-id", agent->self.chain_id);
-    text_fit(advice->text, sizeof advice->text,
-             "account %s holds %" PRIu64 "%s, and %s costs %" PRIu64
-             "%s: send it coins: `%s` sends what is missing",
-             account, facts->balance, denom, what, fees, denom,
-             shell_write_line(&advice->remedy, line));
+                                "--chain-id", agent->self.chain_id, "--fees", fee);
+    text_fit(
+        advice->text, sizeof advice->text,
+        "account %s holds %" PRIu64 "%s, and %s costs %" PRIu64
+        "%s: send it coins: `%s` sends what is missing. It has worked once `stagger status` no longer shows this",
+        account, facts->balance, denom, what, fees, denom, shell_write_line(&advice->remedy, line));
     return true;
 }
 

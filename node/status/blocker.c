@@ -91,7 +91,7 @@ static struct advice advise_trustees(const struct agent *agent)
     snprintf(
         advice.text, sizeof advice.text,
         "the trustees have disabled this validator, so the agent leaves it out of the set: when "
-        "they agree that it returns, run `%s`",
+        "they agree that it returns, run `%s`. It has worked once `stagger status` shows it in the set",
         shell_write_line(&advice.remedy, line));
     return advice;
 }

@@ -21,6 +21,7 @@
 #define MISSED_LATELY 8 /* if one of so many latest blocks is among them */
 #define RETURN_MS 60000
 #define MINUTE_MS 60000
+#define OUTRANKED_NEWS_MS 3600000
 #define DAY_CHARS 10 /* "2026-12-22" */
 
 /* Returns whether a turn is in progress. A maintenance by hand counts as a turn. */
@@ -152,6 +153,8 @@ static const char *explain_turn_delay(const struct agent *agent,
                                       const struct validator_status *status)
 {
     const char *progress = agent->node.step != STEP_NONE ? agent->node.text : "";
+    if (guard_is_signer_away(agent))
+        return "its remote signer is away";
     const char *const texts[] = {status->why.code ? status->why.sentence : "", agent->node.trouble,
                                  agent->node.failure, progress};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
@@ -357,6 +360,17 @@ static bool is_known_to_sign(const struct agent *agent)
              agent_get_own_node(agent)->latest.n >= view_head(agent_view(agent)).n);
 }
 
+/* Returns how urgent it is that the validator is out of the set. A chain such as the Cosmos Hub bonds
+ * more validators than take part in its consensus. For those that is news for a while, and no fault. */
+static enum message_level rate_absence_from_set(const struct agent *agent)
+{
+    const struct chain_patience *patience = &agent_facts(agent)->patience;
+    int64_t out_ms = measure_time_out_of_set(agent);
+    if (!patience->who.is_bonded || patience->who.jailed || patience->own.for_good)
+        return MESSAGE_CRITICAL;
+    return out_ms > 0 && out_ms < OUTRANKED_NEWS_MS ? MESSAGE_WARNING : MESSAGE_INFO;
+}
+
 /* Reports a validator that is out of the set and cannot pay for its return, or is kept out by the
  * chain (jailed, inactive, too little stake), or is out without a turn. It also checks the progress
  * of a turn, unless the chain keeps the validator out. */
@@ -375,10 +389,10 @@ static void check_set_membership(const struct agent *agent, struct concerns *all
         return;
     }
     if (outside) {
-        concern_set_remedy(
-            agent,
-            concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", 0, "%s", agent->log.waiting_for),
-            advise_outside_set(agent).remedy);
+        concern_set_remedy(agent,
+                           concern_add(all, MESSAGE_AWAY, rate_absence_from_set(agent), "", 0, "%s",
+                                       agent->log.waiting_for),
+                           advise_outside_set(agent).remedy);
         return;
     }
     /* in a turn as well: whatever the node was to become, the chain has had enough */
@@ -401,8 +415,8 @@ static void check_set_membership(const struct agent *agent, struct concerns *all
     }
     why = explain_out_of_set(agent);
     concern_set_remedy(agent,
-                       concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", get_out_since_ms(agent),
-                                   "it is not in the set: %s", why.text),
+                       concern_add(all, MESSAGE_AWAY, rate_absence_from_set(agent), "",
+                                   get_out_since_ms(agent), "it is not in the set: %s", why.text),
                        why.remedy);
 }
 
@@ -415,17 +429,18 @@ struct missed {
 };
 
 /* Counts the validator's missed blocks among the latest ones in the view. Those up to `excused`
- * count as signed. */
+ * count as signed, and so does a vote for nil, as for the chain. */
 static struct missed count_missed_blocks(const struct agent *agent, struct height excused)
 {
     const struct view *view = agent_view(agent);
+    const struct feed_validator known = status_get_validator(agent, agent->core.self);
     struct missed missed = {0};
     struct height h = view_head(view);
     bool signs_next = false;
     uint32_t run = 0;
     for (uint32_t i = 0; i + 2 < VIEW_BLOCKS_KEPT && view_pulse(view, h); i++, h.n--) {
         char sign = turns_sign(view, agent->core.self, h);
-        bool signs = sign == '1' || h.n <= excused.n;
+        bool signs = sign == '1' || h.n <= excused.n || feed_has_voted_nil(&known, h);
         if (sign == '.' || h.n < agent->follow.signatures_from.n)
             break;
         missed.blocks++;

@@ -60,12 +60,14 @@ struct advice advise_unjail(const struct agent *agent)
                  "its operator's key returns it to the set. Let the node catch up first",
                  shell_write_line(&advice.remedy, line));
     } else {
-        advice.remedy = SHELL_LINE(get_chain_command(agent), "tx", "slashing", "unjail",
-                                   "--chain-id", get_chain_id(agent), "--from", "KEY");
+        advice.remedy =
+            SHELL_LINE(get_chain_command(agent), "tx", "slashing", "unjail", "--chain-id",
+                       get_chain_id(agent), "--from", "KEY", "--gas-prices", "PRICE");
         snprintf(
             advice.text, sizeof advice.text,
-            "the chain has jailed this validator%s%s: its operator's key returns it to the "
-            "set, from the host or the device that has it: `%s` (of %s). Let the node catch up first",
+            "the chain has jailed this validator%s%s: once the node has caught up, `%s` returns it, with "
+            "its operator's key (of %s). It has worked if it prints code: 0, and `stagger status` then "
+            "shows it in the set",
             p->own.jailed_until_ms > 0 ? " until " : "",
             p->own.jailed_until_ms > 0 ? turns_time((struct instant){p->own.jailed_until_ms}, time)
                                        : "",
@@ -102,12 +104,13 @@ struct advice advise_outside_set(const struct agent *agent)
     if (p->who.found)
         advice.remedy =
             SHELL_LINE(get_chain_command(agent), "tx", "staking", "delegate", p->who.address,
-                       "AMOUNT", "--chain-id", get_chain_id(agent), "--from", "KEY");
+                       "AMOUNT", "--chain-id", get_chain_id(agent), "--from", "KEY", "--gas",
+                       "auto", "--gas-adjustment", "1.5", "--gas-prices", "PRICE");
     if (p->who.found)
         snprintf(text, size,
                  "this validator is not in the set, but it is not jailed: others have more stake. "
-                 "`%s` adds some",
-                 shell_write_line(&advice.remedy, line));
+                 "`%s` adds some. It has worked if `%s query tx HASH` shows code: 0",
+                 shell_write_line(&advice.remedy, line), get_chain_command(agent));
     else if (p->staked_elsewhere)
         snprintf(text, size,
                  "%s signs for no validator of chain %s, which cannot tell why, since stakes are "

@@ -219,7 +219,7 @@ MUST_CHECK bool query_missed_prefix(const uint8_t *bytes, size_t size, char pref
 
 /* Cosmos SDK: a page of all validators that are registered. Key NULL for the first page. */
 struct query_operators {
-    bool found, jailed;                         /* of the one that was wanted */
+    bool found, jailed, is_bonded;              /* of the one that was wanted */
     char address[BECH32_TEXT_MAX], moniker[80]; /* "cosmosvaloper1..." */
     uint8_t next_key[QUERY_KEY_MAX];
     size_t next_key_size; /* 0: the last page */

@@ -153,10 +153,13 @@ static int derive_consensus_addresses(const Cosmos__StakingValidator *validator,
     return 2;
 }
 
+#define BOND_STATUS_BONDED 3
+
 static void copy_operator_info(const Cosmos__StakingValidator *one, struct query_operators *out)
 {
     out->found = true;
     out->jailed = one->jailed;
+    out->is_bonded = one->status == BOND_STATUS_BONDED;
     QUERY_SAY(one->operator_address, out->address);
     if (one->description)
         QUERY_SAY(one->description->moniker, out->moniker);

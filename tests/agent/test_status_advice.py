@@ -174,15 +174,18 @@ class OnTrial(unittest.TestCase):
 class Jailed(unittest.TestCase):
     """The agent starts after the chain has already removed its validator from the set."""
 
-    def shown(self, jailed: bool, *parts: str) -> str:
-        """Starts an agent for a jailed or unbonded validator, waits until `status` prints all `parts`, and returns that
+    def shown(self, standing: str, *parts: str) -> str:
+        """Starts an agent for a validator that is JAILED, UNBONDED or BONDED, waits until `status` prints all `parts`, and returns that
         output."""
         ledger = Ledger("dcl", validators=4)
         ledger.slashing = {"window": 1000, "share": 5 * 10**17, "missed": 501, "until": 1_900_000_000, "prefix": "osmo",
                            "program": "osmosisd"}
-        ledger.validators[2].status, ledger.validators[2].member = "JAILED" if jailed else "UNBONDED", False
+        ledger.validators[2].status, ledger.validators[2].member = standing, False
         for _ in range(4):
             ledger.produce()
+        return self.show_status(ledger, *parts)
+
+    def show_status(self, ledger: Ledger, *parts: str) -> str:
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         with Node(ledger, 2).server as server, (folder / "log").open("wb") as log:
             conf = folder / "agent.conf"
@@ -200,9 +203,18 @@ class Jailed(unittest.TestCase):
                 agent.wait()
 
     def test_jailed(self) -> None:
-        said = self.shown(True, "jailed this validator until 2030-03-17T17:46:40", "`osmosisd tx slashing unjail --chain-id test-1 --from KEY`")
+        said = self.shown("JAILED", "jailed this validator until 2030-03-17T17:46:40", "`osmosisd tx slashing unjail --chain-id test-1 --from KEY --gas-prices PRICE`",
+                          "shows it in the set")
         self.assertNotIn("account.key", said)
         self.assertIn("critical", said)
+
+    def test_votes_for_nil_bring_jail_no_closer(self) -> None:
+        ledger = Ledger("dcl", validators=4)
+        ledger.slashing = {"window": 100, "share": 9 * 10**17, "missed": 0, "until": 0, "prefix": "osmo", "program": "osmosisd"}
+        ledger.votes_for_nil = lambda height, consensus: consensus == ledger.validators[2].consensus and height % 3 == 0
+        for _ in range(40):
+            ledger.produce()
+        self.assertNotIn("it has missed", self.show_status(ledger, "in the set and signing"))
 
     def test_a_node_that_is_starting(self) -> None:
         """A starting node reports blocks before it reports its validator. That is no reason to look for a different node."""
@@ -231,4 +243,8 @@ class Jailed(unittest.TestCase):
             self.assertNotIn("signs for no validator", log.read_text())
 
     def test_too_little_stake(self) -> None:
-        self.assertIn("tx staking delegate osmovaloper1", self.shown(False, "others have more stake"))
+        said = self.shown("UNBONDED", "others have more stake", "critical")
+        self.assertRegex(said, "tx staking delegate osmovaloper1.* --gas-prices PRICE`.*`osmosisd query tx HASH` shows code: 0")
+
+    def test_bonded_outside_the_consensus_set(self) -> None:
+        self.assertNotIn("critical", self.shown("BONDED", "others have more stake").lower())

@@ -98,6 +98,7 @@ class Ledger:
         self.proposals, self.votes, self.voters = [], {}, {}
         self.approved, self.rejected, self.trustees, self.applied = [], [], [], {}  # DCL
         self.signing = {}
+        self.votes_for_nil = lambda height, consensus: False
         self.slashing = None         # of a plain Cosmos SDK: {"window": ..., "share": 10^18 for all, "missed", "until", "prefix"}
         self.on_status = None
         self.lock = threading.RLock()
@@ -136,7 +137,7 @@ class Ledger:
     def sign(self, height, block_id, time):
         sigs = []
         for member in self.sets[height]:
-            sigs.append((light.FOR_BLOCK, member[0], time, b""))
+            sigs.append((light.NIL if self.votes_for_nil(height, member[0]) else light.FOR_BLOCK, member[0], time, b""))
         commit = {"height": height, "round": 0, "id": block_id, "sigs": sigs}
         seeds = {v.consensus: v for v in self.validators}
         for i, (flag, address, when, _) in enumerate(sigs):
@@ -395,7 +396,7 @@ class Node:
         def validator(v):
             key = field(1, "/cosmos.crypto.ed25519.PubKey") + field(2, field(1, v.key))
             return (field(1, bech32(rule["prefix"] + "valoper", v.account)) + field(2, key) + field(3, v.status == "JAILED")
-                    + field(7, field(1, v.moniker)))
+                    + field(4, 3 if v.status in ("ACTIVE", "BONDED") else 1) + field(7, field(1, v.moniker)))
         return {
             "/cosmos.slashing.v1beta1.Query/Params": lambda _: field(1, field(1, rule["window"]) + field(2, str(rule["share"]))),
             "/cosmos.slashing.v1beta1.Query/SigningInfos": lambda _: field(1, info(ledger.validators[-1])),
