@@ -151,6 +151,8 @@ static void on_next_block(void *owner, const struct rpc_answer *answer)
     agent->guard.cause.ticket = 0;
     if (!block)
         block = json_object_get(json_object_get(result, "round_state"), "proposal_block");
+    if (!block) /* as Sei calls it */
+        block = json_object_get(json_object_get(result, "round_state"), "ProposalBlock");
     check_app_hash(agent, json_object_get(block, "header"));
 }
 

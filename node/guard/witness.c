@@ -8,7 +8,7 @@
 #include "coord/source.h"
 #include "node/base/json_value.h"
 #include "node/base/node_options.h"
-#include "proto/base/input.h"
+#include "node/rpc/reply_peers.h"
 
 #define HEIGHTS_MAX 512
 #define COUNT_MS 30000        /* between two requests for the number of peers */
@@ -38,12 +38,13 @@ void witness_record_height(struct height_report *report, uint64_t height)
 
 /* --- the operator's own nodes --- */
 
-/* Returns a hash of the node id at the start of "ID", "ID@HOST:PORT" or "ID,ID". */
+/* Returns a hash of the node id at the start of "ID", "ID@HOST:PORT" or "ID,ID", however it is spelled. */
 static uint64_t hash_node_id(const char *text)
 {
     uint64_t hash = FNV_BASIS;
-    for (size_t i = 0, length = strcspn(text, "@, "); i < length; i++)
-        hash = (hash ^ (unsigned char)text[i]) * FNV_PRIME;
+    const struct peer_id id = reply_parse_peer_id(text);
+    for (const char *at = id.text; *at; at++)
+        hash = (hash ^ (unsigned char)*at) * FNV_PRIME;
     return hash;
 }
 
@@ -164,14 +165,6 @@ static void record_majority_height(struct height_report *report, uint64_t *heigh
         witness_record_height(report, heights[(count - 1) / 2]);
 }
 
-/* Returns the height on which a peer of a consensus dump works, or 0 if it has reported none. */
-static uint64_t read_peer_height(const json_t *peer)
-{
-    const json_t *state = json_object_get(json_object_get(peer, "peer_state"), "round_state");
-    uint64_t height = 0;
-    return input_whole(in_text(state, "height"), &height) ? height : 0;
-}
-
 /* Returns whether the node's consensus has failed in its present run. It reads no more messages of
  * its peers then, and keeps showing their heights of that moment. The binary that has stopped for
  * an upgrade does not answer again, so a node that has been away since runs a different one.
@@ -224,10 +217,12 @@ static void store_outside_peers(struct agent *agent, const json_t *dump, bool is
     {
         const char *address = in_text(peer, "node_address");
         const struct outside_peer heard = {.id = *address ? hash_node_id(address) : index + 1,
-                                           .height = read_peer_height(peer),
+                                           .height = reply_read_peer_height(peer),
                                            .heard_ms = zclock_mono(),
                                            .is_by_member = is_by_member};
-        if (heard.height > 0 && index < HEIGHTS_MAX)
+        /* Sei leaves the address of some inbound peers empty, and those can be the operator's own. */
+        bool is_nameless = !*address && json_object_get(peer, "node_address");
+        if (heard.height > 0 && index < HEIGHTS_MAX && !is_nameless)
             store_outside_peer(&agent->witnesses, heard);
     }
 }
@@ -253,8 +248,8 @@ void witness_take_own_peers(struct agent *agent, const json_t *dump)
     const json_t *peer;
     json_array_foreach(json_object_get(dump, "peers"), index, peer)
     {
-        if (count < HEIGHTS_MAX && read_peer_height(peer) > 0)
-            heights[count++] = read_peer_height(peer);
+        if (count < HEIGHTS_MAX && reply_read_peer_height(peer) > 0)
+            heights[count++] = reply_read_peer_height(peer);
     }
     record_majority_height(&agent->guard.progress.peers, heights, count);
     record_peer_count(&agent->witnesses, dump);

@@ -16,7 +16,9 @@ static const char *const logs[] = {"log", "info", NULL};
 static const char *const events[] = {"events", "begin_block_events", "end_block_events",
                                      "finalize_block_events", NULL};
 static const char *const transactions[] = {"txs", NULL};
-static const char *const votes_and_blocks[] = {"votes", "txs", "locked_block", "valid_block", NULL};
+static const char *const votes_and_blocks[] = {
+    "votes",      "txs", "locked_block", "valid_block", /* Sei's: */ "Votes", "LockedBlock",
+    "ValidBlock", NULL};
 
 /* commit, validators and net_info grow with the network, and have the usual limit: that is enough for REPLY_MEMBERS_MAX validators. */
 static const struct rpc_kind kinds[] = {

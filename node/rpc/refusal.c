@@ -9,13 +9,15 @@
 
 /* The messages are those of state/errors.go, rpc/core/env.go, rpc/core/tx.go and mempool/errors.go
  * of CometBFT 0.34.29, 0.37.18, 0.38.26, 0.40.0 and 1.0.1. From 0.39, mempool/app_mempool.go has
- * those for a mempool that the application keeps. */
+ * those for a mempool that the application keeps. Sei's are in rpc/coretypes/responses.go of sei-tendermint. */
 static const struct {
     const char *words;
     enum rpc_refusal means;
 } known_errors[] = {
     {"is not available, lowest height is", RPC_SAYS_PRUNED},
     {"must be less than or equal to the current blockchain height", RPC_SAYS_AHEAD},
+    {"height is not available (requested height", RPC_SAYS_PRUNED},
+    {"must be less than or equal to the head of the node's blockchain", RPC_SAYS_AHEAD},
     {"could not find ", RPC_SAYS_MISSING}, /* block, results, validator set */
     {"node is not persisting ", RPC_SAYS_KEEPS_NO_RESULTS},
     {"transaction indexing is disabled", RPC_SAYS_KEEPS_NO_INDEX},

@@ -176,13 +176,21 @@ static bool read_txs(const struct field *block, struct reply_block *out)
     return true;
 }
 
+/* CometBFT wraps the list in an object, and Sei does not. */
+static bool count_evidence(const struct field *block, uint32_t *count)
+{
+    struct field evidence, list;
+    return field_in(block, "evidence", &evidence) &&
+           field_list(json_is_array(evidence.value) ? block : &evidence, "evidence", EVIDENCE_MAX,
+                      &list, count);
+}
+
 static bool read_block(const struct field *top, struct reply_block *out)
 {
-    struct field block, evidence, list;
+    struct field block;
     return read_block_id(top, "block_id", &out->id) && field_in(top, "block", &block) &&
            read_header(&block, &out->header) && read_txs(&block, out) &&
-           field_in(&block, "evidence", &evidence) &&
-           field_list(&evidence, "evidence", EVIDENCE_MAX, &list, &out->evidence_count) &&
+           count_evidence(&block, &out->evidence_count) &&
            read_commit(&block, "last_commit", &out->last_commit);
 }
 

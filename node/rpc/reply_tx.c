@@ -227,10 +227,40 @@ void reply_query_destroy(struct reply_query *reply)
 
 /* --- abci_info --- */
 
+static const char *const info_names[] = {
+    "data", "version", "app_version", "last_block_height", "last_block_app_hash", NULL};
+
+/* Returns whether the two differ in at most two neighbouring characters, as after one damaged byte. */
+static bool is_nearly_same(const char *one, const char *other)
+{
+    size_t lengths[] = {strlen(one), strlen(other)}, head = 0, tail = 0;
+    size_t shorter = lengths[0] < lengths[1] ? lengths[0] : lengths[1];
+    size_t longer = lengths[0] + lengths[1] - shorter;
+    while (head < shorter && one[head] == other[head])
+        head++;
+    while (head + tail < shorter && one[lengths[0] - 1 - tail] == other[lengths[1] - 1 - tail])
+        tail++;
+    return head + tail + 2 >= longer;
+}
+
+/* Returns a copy of the response without the members that a fork has added, such as Sei's minimum_gas_prices. A name that looks
+ * like a damaged one of info_names stays, so that it is refused. */
+static json_t *drop_added_members(const json_t *response)
+{
+    json_t *kept = json_object(), *value;
+    const char *name;
+    json_object_foreach((json_t *)(uintptr_t)response, name, value)
+    {
+        for (const char *const *known = info_names; *known; known++)
+            if (is_nearly_same(name, *known))
+                (void)json_object_set_nocheck(kept, name, value);
+    }
+    return kept;
+}
+
 static bool read_info(const struct field *at, struct reply_abci_info *out)
 {
-    static const char *const known[] = {
-        "data", "version", "app_version", "last_block_height", "last_block_app_hash", NULL};
+    const char *const *known = info_names;
     bool has_height;
     return field_optional(at, "last_block_height", known, &has_height) &&
            optional_text(at, "data", known, out->data, sizeof out->data) &&
@@ -243,8 +273,15 @@ bool reply_abci_info(const json_t *result, struct reply_abci_info *out, struct f
 {
     struct field top = field_top(result, "abci_info", fault), at;
     *out = (struct reply_abci_info){0};
-    if (field_in(&top, "response", &at) && read_info(&at, out))
-        return true;
-    *out = (struct reply_abci_info){0};
-    return false;
+    if (!field_in(&top, "response", &at))
+        return false;
+    bool has_name = json_object_get(at.value, "data") != NULL; /* abci_query has none */
+    json_t *usual = has_name ? drop_added_members(at.value) : NULL;
+    if (usual)
+        at.value = usual;
+    bool good = read_info(&at, out);
+    json_decref(usual);
+    if (!good)
+        *out = (struct reply_abci_info){0};
+    return good;
 }

@@ -61,18 +61,27 @@ bool header_check_set(const struct header *header, bool next, const struct membe
                      header->height, wrong - members + 1, address);
 }
 
-/* The hash binds the entries alone, so height and block id are compared here. The first block's last commit
+/* Checks the hash of a whole commit. A chain can change from CometBFT's hash to Sei's at any height. */
+static bool check_commit_hash(const struct header *header, const struct commit *last_commit,
+                              struct fault *fault)
+{
+    struct hash usual = {0}, with_position = {0};
+    commit_hash(last_commit, usual.bytes);
+    if (hash_equal(&header->last_commit_hash, &usual))
+        return true;
+    commit_hash_with_position(last_commit, with_position.bytes);
+    return hash_equal(&header->last_commit_hash, &with_position) ||
+           same(header, &header->last_commit_hash, &usual,
+                "its last commit does not match last_commit_hash", fault);
+}
+
+/* CometBFT's hash binds the entries alone, so height and block id are compared here. The first block's last commit
  * is empty. */
 bool header_check_commit(const struct header *header, const struct commit *last_commit,
                          struct fault *fault)
 {
-    struct hash computed = {0};
     bool first = header->last_block_id.hash.none;
-    bool whole = commit_is_whole(last_commit);
-    if (whole)
-        commit_hash(last_commit, computed.bytes);
-    if (whole && !same(header, &header->last_commit_hash, &computed,
-                       "its last commit does not match last_commit_hash", fault))
+    if (commit_is_whole(last_commit) && !check_commit_hash(header, last_commit, fault))
         return false;
     if (!same(header, &header->last_block_id.hash, &last_commit->block_id.hash,
               "its last commit is not for last_block_id.hash", fault))

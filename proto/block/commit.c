@@ -34,15 +34,35 @@ bool commit_is_whole(const struct commit *commit)
     return true;
 }
 
+static void add_signature_leaves(struct merkle *tree, const struct commit *commit)
+{
+    for (uint32_t i = 0; i < commit->count; i++) {
+        struct wire wire = {0};
+        header_wire_sig(&wire, &commit->sigs[i]);
+        merkle_leaf(tree, wire.bytes, wire.size);
+    }
+}
+
 void commit_hash(const struct commit *commit, uint8_t hash[HASH_SIZE])
 {
     struct merkle tree;
     merkle_begin(&tree);
-    for (uint32_t i = 0; i < commit->count; i++) {
-        struct wire wire = {0};
-        header_wire_sig(&wire, &commit->sigs[i]);
-        merkle_leaf(&tree, wire.bytes, wire.size);
-    }
+    add_signature_leaves(&tree, commit);
+    merkle_root(&tree, hash);
+}
+
+void commit_hash_with_position(const struct commit *commit, uint8_t hash[HASH_SIZE])
+{
+    struct wire height = {0}, round = {0}, id = {0};
+    struct merkle tree;
+    wire_int(&height, 1, commit->height);
+    wire_int(&round, 1, commit->round);
+    header_wire_block_id(&id, &commit->block_id);
+    merkle_begin(&tree);
+    merkle_leaf(&tree, height.bytes, height.size);
+    merkle_leaf(&tree, round.bytes, round.size);
+    merkle_leaf(&tree, id.bytes, id.size);
+    add_signature_leaves(&tree, commit);
     merkle_root(&tree, hash);
 }
 

@@ -20,6 +20,10 @@ bool header_wire_field(const struct header *header, uint32_t number, struct wire
 /* CommitSig { block_id_flag = 1, validator_address = 2, timestamp = 3, signature = 4 } */
 void header_wire_sig(struct wire *wire, const struct commit_sig *sig);
 
+/* Hashes a commit as Sei does since 6.4: its height, round and block id are three leaves before the signatures. No such tree is
+ * also one of commit_hash(), because each leaf of that has a timestamp, and the first leaf of this one has none. */
+void commit_hash_with_position(const struct commit *commit, uint8_t hash[HASH_SIZE]);
+
 /* The first member whose address is not its key's; NULL when there is none. */
 const struct member *members_misaddressed(const struct member *members, uint32_t count);
 
