@@ -176,6 +176,25 @@ bool query_signal_read(const uint8_t *bytes, size_t size, struct query_signal *o
     return reply != NULL;
 }
 
+/* Returns whether a page in reverse lacks the proposal whose id is its key. From SDK 0.50.0 to 0.50.8, it begins after that one. */
+static bool lacks_first_proposal(const struct query_proposals_page *page,
+                                 const Cosmos__QueryGovProposalsResponse *reply)
+{
+    uint64_t id = 0;
+    if (page->key_size != sizeof id)
+        return false;
+    for (size_t i = 0; i < sizeof id; i++)
+        id = id << 8 | page->key[i];
+    return id < page->last && (reply->n_proposals == 0 || reply->proposals[0]->id != id);
+}
+
+/* Makes the proposal that was read last the key, so that such a node begins with the one that it has left out. */
+static void step_back_one_proposal(struct query_proposals_page *page)
+{
+    for (size_t i = 0; i < sizeof page->last; i++)
+        page->key[i] = (uint8_t)(page->last >> 8 * (sizeof page->last - 1 - i));
+}
+
 bool query_proposals_read(const uint8_t *bytes, size_t size, struct query_proposals_page *page,
                           query_proposal_handler *found, void *owner, struct fault *fault)
 {
@@ -186,7 +205,14 @@ bool query_proposals_read(const uint8_t *bytes, size_t size, struct query_propos
         &arena, &cosmos__query_gov_proposals_response__descriptor, bytes, size, "proposals", fault);
     bool good = reply && query_count_check(reply->n_proposals, "proposals", fault) &&
                 query_next_key(reply->pagination, next.key, &next.key_size, "proposals", fault);
-    for (size_t i = 0; good && i < reply->n_proposals; i++) {
+    bool has_gap = good && lacks_first_proposal(page, reply);
+    if (has_gap) {
+        next = *page;
+        step_back_one_proposal(&next);
+    }
+    for (size_t i = 0; good && !has_gap && i < reply->n_proposals; i++) {
+        if (page->last > 0 && reply->proposals[i]->id == page->last)
+            continue; /* the gap was a proposal that has been deleted */
         note_position(reply->proposals[i], &next);
         if (convert_proposal(reply->proposals[i], &proposal))
             found(owner, &proposal);

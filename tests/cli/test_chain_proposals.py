@@ -125,6 +125,32 @@ class Proposals(Case):
         self.serve(proposal(1, message("v2", 900)), *(proposal(n, SEND, status=PASSED) for n in range(2, 90)))
         self.assertEqual(self.listed("name"), [("v2",)])
 
+    def serve_by_id(self, ids, skips_key, page_max, deleted=0):
+        """Starts a node whose keys are ids, as the SDK's are. The proposal `deleted` is gone after the first page."""
+        self.serve()
+        other_queries = self.own.hooks["abci_query"]
+
+        def answer_query(params, usual):
+            if params["path"] != V1:
+                return other_queries(params, usual)
+            key = int.from_bytes(fields(fields(data_bytes(params))[4][0]).get(1, [b""])[0], "big")
+            left = [n for n in reversed(ids) if not key or (n <= key - skips_key and n != deleted)]
+            next_key = left[page_max].to_bytes(8, "big") if len(left) > page_max else b""
+            return self.own.reply(b"".join(field(1, proposal(n, message(f"v{n}", 900 + n))) for n in left[:page_max]) + field(2, field(1, next_key)))
+        self.own.hooks["abci_query"] = answer_query
+
+    def test_pages_that_begin_after_their_key(self):
+        """Those of SDK 0.50.0 to 0.50.8 do."""
+        ids = [1, 2, 4, 255, 256]
+        for skips_key, page_max in ((True, 1), (True, 2), (True, 4), (False, 1), (False, 2)):
+            with self.subTest(skips_key=skips_key, page_max=page_max):
+                self.serve_by_id(ids, skips_key, page_max)
+                self.assertEqual(sorted(self.listed("proposal")), [(n,) for n in ids])
+
+    def test_a_proposal_is_deleted_between_two_pages(self):
+        self.serve_by_id([1, 2, 3, 4], False, 1, deleted=2)
+        self.assertEqual(sorted(self.listed("proposal")), [(1,), (3,), (4,)])
+
     def test_a_node_that_lists_the_oldest_first(self):
         self.serve(*(proposal(n, SEND, status=PASSED, end_s=1) for n in range(1, 150)), proposal(150, message("v2", 900)), reverses=False)
         self.assertEqual(self.listed("name"), [("v2",)])
