@@ -110,16 +110,17 @@ static void on_journal_read(void *owner, bool ok, const char *text)
     log->done(log->owner, &log->found);
 }
 
-/* Starts `journalctl` for the unit's lines since that Unix time. It goes backwards, because before systemd 254 it would otherwise keep the oldest lines. */
+/* Starts `journalctl` for the unit's lines since that Unix time. It goes backwards, and `head` ends it. Its own option --lines keeps the oldest
+ * lines before systemd 254, and together with --reverse it skips the newest ones before systemd 245. */
 static void start_journal_scan(struct node_log *log, int64_t since_ms)
 {
     char unit[300], since[40];
     snprintf(unit, sizeof unit, "--unit=%s", settings_text(log->settings, SETTING_SYSTEMD_UNIT));
     snprintf(since, sizeof since, "--since=@%" PRId64 ".%03d", since_ms / 1000,
              (int)(since_ms % 1000));
-    const char *argv[] = {"journalctl",   unit,    since,     "--lines=" TAIL_LINES,
-                          "--output=cat", "--all", "--quiet", "--no-pager",
-                          "--reverse",    NULL};
+    static const char script[] =
+        "journalctl \"$@\" --output=cat --all --quiet --no-pager --reverse | head -n " TAIL_LINES;
+    const char *argv[] = {"sh", "-c", script, "sh", unit, since, NULL};
     const struct errand_config config = {.loop = log->loop,
                                          .argv = (char *const *)argv,
                                          .timeout_ms = PATIENCE_MS,

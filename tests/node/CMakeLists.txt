@@ -4,6 +4,7 @@
 
 stagger_test(test_reply SOURCES test_reply.c reply_flat.c LIBS stagger_node)
 stagger_test(test_reply_changes SOURCES test_reply_changes.c reply_flat.c LIBS stagger_node)
+stagger_test(test_reply_forks SOURCES test_reply_forks.c LIBS stagger_node)
 stagger_test(test_rpc SOURCES test_rpc.c rpc_process.c LIBS stagger_node)
 stagger_test(test_rpc_parse SOURCES test_rpc_parse.c LIBS stagger_node)
 stagger_test(test_rpc_pace SOURCES test_rpc_pace.c LIBS stagger_node)
@@ -54,6 +55,7 @@ endif()
 
 # --- the runtime: steps, hooks, nodes that outlive the agent ---
 
+stagger_test(test_node_log SOURCES test_node_log.c LIBS stagger_node)
 stagger_test(test_docker SOURCES test_docker.c LIBS stagger_node)
 stagger_test(test_program SOURCES test_program.c LIBS stagger_node)
 stagger_test(test_thread SOURCES test_thread.c LIBS stagger_node)
