@@ -39,7 +39,7 @@
 #include "proto/base/fault.h"
 
 #define DOCKER_PREVIOUS ".stagger-previous"
-#define DOCKER_MOUNTS_MAX 8
+#define DOCKER_MOUNTS_MAX 32
 #define DOCKER_ID_MAX 80 /* "sha256:" and 64 digits, with the terminator */
 #define DOCKER_IMAGE_MAX 256
 #define DOCKER_NAME_MAX 160

@@ -164,6 +164,18 @@ bool container_run_version(const struct container *container, const struct docke
     return binary_command_run_image(beside, &about, fault);
 }
 
+/* Returns the mount that holds this path of the container, or NULL. The Engine lists mounts in no order, and the longest path covers the others. */
+static const struct docker_mount *find_covering_mount(const struct docker_container *seen,
+                                                      const char *path)
+{
+    const struct docker_mount *best = NULL;
+    for (const struct docker_mount *mount = seen->mounts; *mount->inside; mount++)
+        if (place_is_within(path, mount->inside) &&
+            (!best || strlen(mount->inside) > strlen(best->inside)))
+            best = mount;
+    return best;
+}
+
 struct volume_binary container_find_volume_binary(const struct container *container,
                                                   struct docker_inside *inside)
 {
@@ -174,24 +186,20 @@ struct volume_binary container_find_volume_binary(const struct container *contai
     char path[PATH_MAX];
     bool is_between_runs = seen->running && !docker_inside_runs(inside);
     uint64_t run = text_hash(seen->started_at) + text_hash(inside->program) + (uint64_t)inside->pid;
-    if (!field_parse_time(seen->started_at, strlen(seen->started_at), &started))
+    const struct docker_mount *mount = find_covering_mount(seen, inside->program);
+    if (!mount || !*mount->outside || /* a tmpfs has no path on the host */
+        !field_parse_time(seen->started_at, strlen(seen->started_at), &started))
         return found;
-    for (const struct docker_mount *mount = seen->mounts; *mount->inside; mount++) {
-        if (!place_is_within(inside->program, mount->inside))
-            continue;
-        snprintf(path, sizeof path, "%s%s", mount->outside,
-                 inside->program + strlen(mount->inside));
-        found = (struct volume_binary){.fingerprint = 0};
-        snprintf(found.path, sizeof found.path, "%.*s", (int)sizeof found.path - 1, path);
-        if (lstat(path, &about) != 0 || !S_ISREG(about.st_mode))
-            continue;
-        bool is_copied =
-            about.st_mtime >= started.seconds && about.st_mtime <= started.seconds + ENTRY_POINT_S;
-        /* Until the node runs, its entry point may not have copied yet, so the last finding stays. */
-        inside->is_binary_copied = is_copied || (is_between_runs && inside->is_binary_copied);
-        found.is_lasting = !inside->is_binary_copied;
-        found.fingerprint = is_between_runs ? 0 : disk_fingerprint_file(path);
-    }
+    snprintf(path, sizeof path, "%s%s", mount->outside, inside->program + strlen(mount->inside));
+    snprintf(found.path, sizeof found.path, "%.*s", (int)sizeof found.path - 1, path);
+    if (lstat(path, &about) != 0 || !S_ISREG(about.st_mode))
+        return found;
+    bool is_copied =
+        about.st_mtime >= started.seconds && about.st_mtime <= started.seconds + ENTRY_POINT_S;
+    /* Until the node runs, its entry point may not have copied yet, so the last finding stays. */
+    inside->is_binary_copied = is_copied || (is_between_runs && inside->is_binary_copied);
+    found.is_lasting = !inside->is_binary_copied;
+    found.fingerprint = is_between_runs ? 0 : disk_fingerprint_file(path);
     if (found.fingerprint == 0)
         return found;
     if (inside->seen_run != run) /* a file that is replaced later is not the one that runs */

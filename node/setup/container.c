@@ -132,18 +132,25 @@ static void map_home_to_host(const struct host *container, struct host_node *nod
     snprintf(node->home, sizeof node->home, "%s", path + (within ? root : 0));
 }
 
-/* Looks for a node's home among the mounts of a container in which the node is not started yet. */
+/* Looks for a node's home among the mounts of a container in which the node is not started yet. The Engine lists mounts
+ * in no order, so of several homes the longest path wins, and then the first in the alphabet. */
 static bool find_mounted_home(const struct host *container, struct host_node *node)
 {
+    char config[HOST_PATH_MAX];
+    const char *best = "";
     const json_t *mount;
     size_t index;
     json_array_foreach(container->mounts, index, mount)
     {
-        snprintf(node->home, sizeof node->home, "%s", in_text(mount, "Destination"));
-        if (node_home_read(container, node))
-            return true;
+        const char *path = in_text(mount, "Destination");
+        bool is_better =
+            strlen(path) > strlen(best) || (strlen(path) == strlen(best) && strcmp(path, best) < 0);
+        snprintf(config, sizeof config, "%.4000s/config/config.toml", path);
+        if (is_better && host_has_path(container, config))
+            best = path;
     }
-    return false;
+    snprintf(node->home, sizeof node->home, "%s", best);
+    return node_home_read(container, node);
 }
 
 /* Returns whether one of the container's processes holds the node's databases. */

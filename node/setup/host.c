@@ -71,7 +71,7 @@ static void map_container_path(const struct host *host, const char *path, char o
             longest = length;
         }
     }
-    if (best) {
+    if (*in_text(best, "Source")) { /* a tmpfs has none */
         snprintf(source, sizeof source, "%.2000s%.2000s", in_text(best, "Source"), path + longest);
         host_resolve_path(host->outside, source, out);
     } else {

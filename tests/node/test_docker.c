@@ -621,6 +621,19 @@ static void a_binary_on_a_volume_lasts_between_runs(void **state)
     assert_true(is_binary_lasting(&inside, 600, DOCKER_PROCESS_RUNS));
 }
 
+static void the_longest_mount_has_the_binary(void **state)
+{
+    const struct docker_mount outer = {"/node", "/srv"}, inner = {"/node/bin", "/etc"};
+    (void)state;
+    for (int first = 0; first < 2; first++) {
+        struct container container = {.seen = {.started_at = "2026-01-01T00:00:00Z"}};
+        struct docker_inside inside = {.program = "/node/bin/passwd"};
+        container.seen.mounts[first] = outer;
+        container.seen.mounts[1 - first] = inner;
+        assert_string_equal(container_find_volume_binary(&container, &inside).path, "/etc/passwd");
+    }
+}
+
 static void assert_skips(const char *flag, const char *variable, const char *heights)
 {
     struct docker_container seen;
@@ -663,6 +676,7 @@ int main(void)
         cmocka_unit_test(defaults_of_the_old_image_do_not_stay),
         cmocka_unit_test(entry_points),
         cmocka_unit_test(a_binary_on_a_volume_lasts_between_runs),
+        cmocka_unit_test(the_longest_mount_has_the_binary),
         cmocka_unit_test(a_stopped_container_skips_upgrades_by_flag_or_variable),
         cmocka_unit_test(volumes_and_links),
         cmocka_unit_test(endpoints),
