@@ -225,19 +225,59 @@ static bool resembles_binary_name(const char *folder, const char *name)
     return strlen(name) >= 3 && strncmp(folder + 1, name, 3) == 0;
 }
 
+/* Sets the node's home to the folder in `parent` that is called like its binary, with or without the last "d" of that name. */
+static bool try_named_folder(const struct host *host, struct host_node *node, const char *parent,
+                             const char *prefix)
+{
+    char name[80];
+    size_t length = strlen(node->name);
+    snprintf(name, sizeof name, "%s%s", prefix, node->name);
+    if (length == 0 || try_as_home(host, node, parent, name))
+        return length > 0;
+    name[strlen(name) - 1] = '\0';
+    return length > 1 && node->name[length - 1] == 'd' && try_as_home(host, node, parent, name);
+}
+
+/* Sets the node's home to the only folder with its binary's name one level below the user's dot folders: ~/.story/story, ~/.omni/halo. */
+static bool find_nested_home(const struct host *host, struct host_node *node, const char *user_home)
+{
+    char path[HOST_PATH_MAX], only[HOST_PATH_MAX];
+    uint32_t count = 0;
+    host_resolve_path(host, user_home, path);
+    DIR *LISTED folder = opendir(path);
+    for (const char *entry; (entry = disk_next(folder)) != NULL;) {
+        snprintf(path, sizeof path, "%.3000s/%.255s", user_home, entry);
+        if (*entry != '.' || !try_named_folder(host, node, path, ""))
+            continue;
+        snprintf(only, sizeof only, "%s", node->home);
+        count++;
+    }
+    return count == 1 && try_as_home(host, node, "", only);
+}
+
+/* Sets the node's home to its working directory, or a folder in that, if it is called like the binary. Without that likeness, any
+ * tool that works in the node's home would be taken for the node. */
+static bool find_home_at_working_directory(const struct host *host, struct host_node *node,
+                                           const char *folder)
+{
+    char parent[HOST_PATH_MAX];
+    if (*folder != '/')
+        return false;
+    snprintf(parent, sizeof parent, "%.4000s/..", folder);
+    return try_named_folder(host, node, folder, "") ||
+           ((try_named_folder(host, node, parent, "") ||
+             try_named_folder(host, node, parent, ".")) &&
+            host_is_same_folder(host, node->home, folder));
+}
+
 /* Sets the node's home to its binary's default in `user_home`: ~/.sekaid, ~/.dcl, or the only home
  * there with a similar name. Returns false if there is none; the home is overwritten even then. */
 static bool find_default_home(const struct host *host, struct host_node *node,
                               const char *user_home)
 {
-    char name[80], path[HOST_PATH_MAX], only[HOST_WORD_MAX] = "";
+    char path[HOST_PATH_MAX], only[HOST_WORD_MAX] = "";
     uint32_t count = 0;
-    snprintf(name, sizeof name, ".%s", node->name);
-    if (try_as_home(host, node, user_home, name))
-        return true;
-    if (name[strlen(name) - 1] == 'd')
-        name[strlen(name) - 1] = '\0';
-    if (strlen(name) > 1 && try_as_home(host, node, user_home, name))
+    if (try_named_folder(host, node, user_home, "."))
         return true;
     host_resolve_path(host, user_home, path);
     DIR *LISTED folder = opendir(path);
@@ -311,7 +351,8 @@ bool node_find_home(const struct host *host, const char *folder, const struct no
         found = try_as_home(host, node, base, in_text(node->environment, variables[i]));
     if (found || try_as_home(host, node, base, daemon) ||
         (held && find_home_from_open_files(host, held, node)) ||
-        (!*named && find_default_home(host, node, usual)))
+        (!*named && (find_default_home(host, node, usual) || find_nested_home(host, node, usual) ||
+                     find_home_at_working_directory(host, node, folder))))
         return true;
     *node->home = *node->listens = *node->rpc = *node->chain_id = '\0';
     if (*named)

@@ -131,12 +131,11 @@ static void extract_cosmovisor_config(const struct host *host, json_t *args, jso
     }
 }
 
-/* Fills in the node's binary and arguments from a plain command line. Returns false if it starts no
- * node. */
-static bool parse_node_command(const struct host *host, const json_t *words, json_t *environment,
-                               struct host_node *node)
+/* Fills in the node's binary and arguments from a plain command line whose subcommand has the index `start`. Returns false if it
+ * starts no node. */
+static bool parse_node_command(const struct host *host, const json_t *words, size_t start,
+                               json_t *environment, struct host_node *node)
 {
-    size_t start = find_start_subcommand(words);
     if (!start)
         return false;
     size_t at = find_binary_index(words, start);
@@ -202,7 +201,7 @@ static bool find_node_in_command(const struct host *host, const json_t *words, j
             if (strchr(in_list(words, script), 'c'))
                 return depth < DEPTH_MAX && find_node_in_script(host, in_list(words, script + 1),
                                                                 environment, node, depth + 1);
-    } else if (parse_node_command(host, words, environment, node)) {
+    } else if (parse_node_command(host, words, find_start_subcommand(words), environment, node)) {
         return true;
     }
     /* "tmux new -d 'dcld start'", "su -c 'dcld start' dcl" */
@@ -342,4 +341,15 @@ bool program_find_node(const struct host *host, const json_t *words, json_t *env
     node->cosmovisor = true;
     snprintf(node->name, sizeof node->name, "%s", in_text(environment, "DAEMON_NAME"));
     return true;
+}
+
+bool program_guess_node(const struct host *host, const json_t *words, json_t *environment,
+                        struct host_node *node)
+{
+    static const char *const subcommands[] = {"node", "serve", "server", "daemon", NULL};
+    size_t start = 1;
+    while (start < json_array_size(words) && !is_one_of(in_list(words, start), subcommands))
+        start++;
+    return start < json_array_size(words) && !launch_is_shell(in_list(words, 0)) &&
+           parse_node_command(host, words, start, environment, node);
 }

@@ -19,6 +19,10 @@
 bool program_find_node(const struct host *host, const json_t *words, json_t *environment,
                        struct host_node *node);
 
+/* Does the same for a plain command with a subcommand that tools use as well, such as `PROGRAM serve`. */
+bool program_guess_node(const struct host *host, const json_t *words, json_t *environment,
+                        struct host_node *node);
+
 /* Finds a node's home from its command line, environment, open files and user, and reads its RPC
  * address and chain id there. `folder` is its working directory; `held` is NULL if it does not run
  * here. Returns false if no config.toml is found, unless the binary is sekaid, dcld or cosmovisor;

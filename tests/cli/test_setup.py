@@ -585,6 +585,22 @@ class Odd(Host):
                 self.finds("[Service]\nEnvironmentFile=-/etc/missing\nEnvironmentFile=/etc/default/%N\n"
                            "ExecStart=/bin/dcld start --home ${WHERE}\n", **{"etc/default/node": text})
 
+    def test_other_subcommands_than_start(self):
+        for home, name, lines in (
+                ("/var/lib/dcl/.story/story", "story", "ExecStart=/usr/bin/story run"),
+                ("/var/lib/dcl/.omni/halo", "halo", "ExecStart=/usr/bin/halo run"),
+                ("/srv/omni/halo", "halo", "WorkingDirectory=/srv/omni\nExecStart=/usr/bin/halo run"),
+                ("/srv/.story", "storyd", "WorkingDirectory=/srv/.story\nExecStart=/usr/bin/storyd run"),
+                ("/srv/chain", "appd", "ExecStart=/usr/bin/appd serve --home /srv/chain"),
+                ("/var/lib/dcl/.app", "appd", "ExecStart=/usr/bin/appd node")):
+            with self.subTest(lines):
+                self.finds(f"[Service]\nUser=dcl\n{lines}\n", home, name)
+
+    def test_a_tool_in_the_home_is_not_the_node(self):
+        self.unit("a-feeder.service", "[Service]\nWorkingDirectory=/srv/chain\nExecStart=/usr/bin/feeder start\n")
+        self.unit("an-exporter.service", "[Service]\nExecStart=/usr/bin/exporter serve --home /srv/chain\n")
+        self.finds("[Service]\nExecStart=/usr/bin/dcld start --home /srv/chain\n", "/srv/chain")
+
     def test_home_of_the_user(self):
         self.finds("[Service]\nUser=kira\nExecStart=%h/bin/sekaid start --home %h/.sekai\n", "/var/lib/kira/.sekai", "sekaid")
         self.finds("[Service]\nUser=dcl\nExecStart=dcld start\n", "/var/lib/dcl/.dcl")
