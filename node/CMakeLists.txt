@@ -152,6 +152,7 @@ add_library(stagger_node STATIC
     chain/compare.c
     chain/compare_block.c
     chain/monikers.c
+    chain/obstacle.c
     chain/proposals.c
     chain/proposals_view.c
     chain/records.c
@@ -173,6 +174,7 @@ add_library(stagger_node STATIC
     command/chain_validators.c
     command/check.c
     command/check_alerts.c
+    command/check_compose.c
     command/check_config.c
     command/check_files.c
     command/check_finding.c
@@ -241,6 +243,7 @@ add_library(stagger_node STATIC
     command/watch_row.c
     docker/body.c
     docker/compose.c
+    docker/compose_file.c
     docker/docker.c
     docker/exit_reason.c
     docker/inside.c

@@ -6,6 +6,7 @@
 #include "node/status/planned.h"
 #include "node/agent/page.h"
 #include "node/agent/peers.h"
+#include "node/chain/obstacle.h"
 #include "node/guard/guard.h"
 #include "node/state/permit.h"
 #include "node/status/alarm.h"
@@ -73,7 +74,7 @@ static void on_note(void *owner, const char *line)
     if (agent->follow.ready)
         agent_say(agent, is_planned ? LEVEL_INFO : LEVEL_UNUSUAL, "%s", line);
     else
-        agent_wait_for(agent, "%s", line);
+        agent_wait_for(agent, "%s", obstacle_explain_trouble(agent->chain, line));
 }
 
 static void on_progress(void *owner, const struct feed_progress *progress)
@@ -304,7 +305,10 @@ static void on_done(void *owner, const struct fault *fault)
         on_ready(agent);
         return;
     }
-    agent_wait_for(agent, "%s", fault->text);
+    bool is_unverified = feed_ended(agent->feed) == FEED_FAILED;
+    agent_wait_for(agent, "%s",
+                   is_unverified ? obstacle_explain_trouble(agent->chain, fault->text)
+                                 : fault->text);
     suspend(agent);
     if (feed_ended(agent->feed) == FEED_FORK)
         return; /* the operator decides: `stagger forget` */

@@ -6,6 +6,7 @@
 #include "node/agent/internal.h"
 #include "node/agent/peers.h"
 #include "node/agent/role.h"
+#include "node/chain/obstacle.h"
 #include "node/upgrade/upgrade.h"
 #include "proto/base/bech32.h"
 #include "proto/base/encoding.h"
@@ -268,7 +269,8 @@ static void on_chain_facts_fetched(void *owner, const struct fault *trouble)
         chain_ask(agent->chain, CHAIN_SELF, agent->self.account, on_outside_state_fetched, agent);
         return;
     }
-    agent_wait_for(agent, "%s", trouble ? trouble->text : fault.text);
+    agent_wait_for(agent, "%s",
+                   trouble ? obstacle_explain_trouble(agent->chain, trouble->text) : fault.text);
     agent_blind_start_if_node_down(agent);
     wake_set(agent->follow.again, CONNECT_RETRY_MS);
 }

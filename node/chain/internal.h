@@ -6,11 +6,12 @@
  *     submit_send.c  submit_confirm.c               shown to the nodes; looked for in blocks
  *     ask.c                                      topics, each begun when what it rests on is known
  *     records.c  set.c  monikers.c  votes.c  self.c  slashing.c  proposals.c   the topics that take more than a call or two
+ *     obstacle.c                                 why a chain cannot be followed
  *     compare.c  compare_block.c                 which endpoint is to be believed
  *     chain.c                                    the network's state and its jobs
  *     driver/                                    what chains differ in: questions, codes, fees
  *
- * Four kinds of job live in a chain: asks, a comparison, whoever waits for it, submissions. A job owns the calls that it
+ * Five kinds of job live in a chain: asks, a comparison, whoever waits for it, submissions, a search for an obstacle. A job owns the calls that it
  * has under way, so that it can end at any time without one of them coming back.
  *
  *     job_call(job, ...)   --> rpc_call() --> call_done() --> handler(job, tag, answer)
@@ -77,6 +78,8 @@ struct chain {
     struct chain_facts facts;
     int64_t proposals_asked_ms, proposals_due_ms; /* zclock_mono(), of proposals_refresh() */
     uint64_t failed;                              /* chain_came_back() */
+    char obstacle[FAULT_MAX];                     /* obstacle_get_sentence() */
+    int64_t obstacle_found_ms, obstacle_due_ms;   /* zclock_mono() */
     struct chain_comparison comparison;
     /* zclock_mono() of the latest one; INT64_MIN: compare before the next use */
     int64_t compared_ms;

@@ -9,6 +9,7 @@
 
 #include "node/base/wake.h"
 #include "node/chain/internal.h"
+#include "node/chain/obstacle.h"
 #include "node/base/stderr.h"
 #include "proto/base/json_file.h"
 #include "node/base/rights.h"
@@ -304,6 +305,18 @@ void session_compare(struct session *session)
         session_run(session);
     }
     session->compared = false;
+}
+
+static void on_obstacle_searched(void *owner)
+{
+    session_end(owner);
+}
+
+const char *session_find_obstacle(struct session *session)
+{
+    obstacle_search(session->chain, on_obstacle_searched, session);
+    session_run(session);
+    return obstacle_get_sentence(session->chain);
 }
 
 json_t *session_call(struct session *session, const char *method, json_t *params, uint32_t endpoint,

@@ -11,7 +11,9 @@
 #include "node/backup/backup.h"
 #include "node/base/disk.h"
 #include "node/base/rights.h"
+#include "node/chain/obstacle.h"
 #include "node/chain/session.h"
+#include "node/command/check_compose.h"
 #include "node/command/check_finding.h"
 #include "node/command/control.h"
 #include "node/driver/driver.h"
@@ -212,6 +214,15 @@ static void check_peers(struct host_check *check, struct session *session)
     json_decref(result);
 }
 
+static void check_chain_can_be_followed(struct host_check *check, const struct settings *settings,
+                                        struct session *session)
+{
+    const char *obstacle =
+        settings_chain(settings)->watches_only ? session_find_obstacle(session) : "";
+    if (*obstacle)
+        add_finding(check, TOPIC_NODE, RESULT_FAILED, "%s", obstacle);
+}
+
 /* A node that the agent has taken down must not be started by hand. */
 static void report_silent_node(struct host_check *check, const struct settings *settings,
                                const json_t *agent, const char *why)
@@ -235,6 +246,7 @@ static void check_node(struct host_check *check, struct settings *settings, cons
                     "%s at block %" PRId64 " of %s",
                     node.catching_up ? "it is catching up," : "it answers,", node.latest_height,
                     node.chain_id);
+        check_chain_can_be_followed(check, settings, session);
         check_peers(check, session);
     } else {
         report_silent_node(check, settings, agent, fault.text);
@@ -267,6 +279,15 @@ static void on_next_setting_checked(void *owner, enum check_topic topic, bool is
 {
     if (is_fault)
         add_finding(owner, topic, RESULT_FAILED, "%s", line);
+}
+
+static void check_compose_keeps_image(struct host_check *check, const struct settings *settings)
+{
+    struct fault why;
+    enum compose_risk risk = check_compose_image(settings, &why);
+    if (risk != COMPOSE_NO_RISK)
+        add_finding(check, TOPIC_SETTINGS, risk == COMPOSE_GOES_BACK ? RESULT_WARNING : RESULT_NOTE,
+                    "%s", why.text);
 }
 
 static void check_room(struct host_check *check, const struct settings *settings)
@@ -330,6 +351,7 @@ static void check_settings(struct host_check *check, const struct settings *sett
                            const char *file)
 {
     const struct runtime_driver *driver = runtime_driver(settings);
+    check_compose_keeps_image(check, settings);
     if (driver->reinit && !settings_given(settings, driver->reinit))
         add_finding(
             check, TOPIC_SETTINGS, RESULT_NOTE,

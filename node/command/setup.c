@@ -455,6 +455,8 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
         return false;
     probe_node_rpc(setup);
     setup_print_detected_node(setup);
+    if (*setup->network.obstacle)
+        return fault_set(fault, "%s", setup->network.obstacle);
     if (!setup_ask_settings(setup, fault))
         return false;
     setup_choose_paths(setup);

@@ -197,7 +197,8 @@ static void on_old_image_inspected(void *owner, const struct docker_reply *reply
         r->say(r->owner, "the old image is missing, so its defaults cannot be distinguished from "
                          "the container's own options: all are kept");
     r->image = json_incref(reply->body);
-    bool same = strcmp(r->look->seen.previous.image_name, docker_look_image(r->look)) == 0;
+    bool same = strcmp(r->look->seen.previous.image_name, docker_look_image(r->look)) == 0 &&
+                strcmp(r->look->seen.previous.image, r->look->image) == 0; /* a tag can move */
     if (same || !r->look->seen.previous.compose || !start_hash_command(r))
         create_container(r);
 }

@@ -86,7 +86,7 @@ static void build_run_environment(const struct runtime *runtime, const struct ru
     const char *hook = "";
     if (run->setting == step->pre)
         hook = "pre";
-    else if (run->setting == step->post)
+    else if (run->setting == step->post || run->setting == SETTING_HOOKS_POST_START)
         hook = "post";
     bool back = job && job->back && job->step == STEP_REINIT && !*hook;
     hook_variables_add_turn(variables, runtime->config.facts,
@@ -97,6 +97,11 @@ static void build_run_environment(const struct runtime *runtime, const struct ru
         hook_variables_escape(variables, "STAGGER_TURN_TARGET");
     if (runtime_traits(runtime)->keeps_tree)
         hook_variables_escape(variables, "STAGGER_TURN_PREVIOUS");
+    const struct settings *settings = runtime->config.settings;
+    if (runtime->driver->keeper == KEEPER_CONTAINER &&
+        !settings_is_default(settings, SETTING_DOCKER_SOCKET))
+        hook_variables_add(variables, "DOCKER_HOST=unix://%s",
+                           settings_text(settings, SETTING_DOCKER_SOCKET));
 }
 
 /* Starts a hook or command as a child process. Returns NULL with a fault. */

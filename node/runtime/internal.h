@@ -45,6 +45,7 @@ struct runtime {
     bool begun;         /* a step has started the node, and none has touched it since; */
     bool again;         /* the present one is to start it once more */
     bool has_started;   /* the gate has let this step start the node */
+    bool is_composed;   /* Docker Compose manages the node (compose_hook.h) */
     bool is_unrestored; /* the operator's restore command has failed in this step */
     int64_t refused_ms; /* since when it waits for another node to leave the data; 0: it does not */
     bool ended_ok;

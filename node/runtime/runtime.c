@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "node/base/wake.h"
+#include "node/runtime/compose_hook.h"
 #include "node/runtime/hook_check.h"
 #include "node/home/places.h"
 #include "node/runtime/rollback.h"
@@ -35,6 +36,10 @@ static void on_post(void *owner, bool ok, const char *text)
 {
     struct runtime *runtime = owner;
     assert(runtime->phase == PHASE_POST);
+    if (!ok && runtime->job.step == STEP_RESTORE) { /* the previous version runs already */
+        runtime_note(runtime, "%s", text);
+        ok = true;
+    }
     step_end(runtime, ok, ok ? runtime->ended_text : text);
 }
 
@@ -45,10 +50,16 @@ static bool has_hook(const struct runtime *runtime, enum setting setting)
            settings_given(runtime->config.settings, setting);
 }
 
+void runtime_note_compose(struct runtime *runtime, bool is_composed)
+{
+    runtime->is_composed = is_composed;
+}
+
 static void on_also(void *owner, bool ok, const char *text)
 {
     struct runtime *runtime = owner;
-    enum setting post = runtime_step_hooks[runtime->job.step].post;
+    bool tells_compose = runtime->job.step == STEP_RESTORE && runtime->is_composed;
+    enum setting post = runtime_step_hooks[tells_compose ? STEP_START : runtime->job.step].post;
     assert(runtime->phase == PHASE_ALSO);
     if (!ok || !has_hook(runtime, post)) {
         step_end(runtime, ok, ok ? runtime->ended_text : text);

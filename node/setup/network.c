@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "node/base/disk.h"
+#include "node/chain/obstacle.h"
 #include "node/chain/session.h"
 #include "node/keys/account_open.h"
 #include "node/rpc/reply.h"
@@ -89,6 +90,10 @@ void network_query_chain(const char *url, bool named, struct network *network)
         struct session *session = session_open("setup", settings, &fault);
         network->answers = session && query_node_status(session, network, &fault) &&
                            query_chain_kind(session, network, &fault);
+        if (network->answers &&
+            (!*network->kind || chain_driver_named(network->kind)->watches_only))
+            snprintf(network->obstacle, sizeof network->obstacle, "%s",
+                     session_find_obstacle(session));
         session_close(&session);
     }
     if (!network->answers)

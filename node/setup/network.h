@@ -9,9 +9,10 @@
 
 struct network {
     bool answers, catching_up, in_set;
-    char chain_id[64];   /* "" when it did not answer */
-    char kind[16];       /* a choice of chain.kind; "": not known */
-    char why[FAULT_MAX]; /* it did not answer, or was not asked */
+    char chain_id[64];        /* "" when it did not answer */
+    char kind[16];            /* a choice of chain.kind; "": not known */
+    char why[FAULT_MAX];      /* it did not answer, or was not asked */
+    char obstacle[FAULT_MAX]; /* why its chain cannot be followed; "": nothing shows that */
 };
 
 /* Fills `network` with the chain and validator status that the node at `url` reports, or with why

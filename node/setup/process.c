@@ -280,8 +280,21 @@ static struct rights_owner find_command_writer(const struct host *host, const st
     return writer;
 }
 
-/* Adds the node that this systemd unit starts to `nodes`, if it starts one. */
-static void add_unit_node(const struct host *host, const char *name, struct host_nodes *nodes)
+/* Returns whether a different process or unit has been found for the node's home. */
+static bool is_home_taken(const struct host *host, const struct host_nodes *nodes,
+                          const struct host_node *node)
+{
+    for (uint32_t i = 0; i < nodes->count; i++)
+        if (host_is_same_folder(host, nodes->list[i].home, node->home) &&
+            strcmp(nodes->list[i].unit, node->unit) != 0)
+            return true;
+    return false;
+}
+
+/* Adds the node that this systemd unit starts to `nodes`, if it starts one. With `guesses` it takes only a unit with an unusual
+ * subcommand, and only for a home that nothing else runs. */
+static void add_unit_node(const struct host *host, const char *name, bool guesses,
+                          struct host_nodes *nodes)
 {
     struct host_node node = {.keeper = KEEPER_UNIT};
     struct unit unit;
@@ -299,8 +312,12 @@ static void add_unit_node(const struct host *host, const char *name, struct host
     struct host named = *host;
     named.reader = find_command_writer(host, &unit);
     bool found = program_find_node(&named, unit.words, node.environment, &node);
+    if (guesses)
+        found = !found && strcmp(unit_value(&unit, "Type"), "oneshot") != 0 &&
+                program_guess_node(&named, unit.words, node.environment, &node);
     const char *folder = in_text(node.environment, "PWD"); /* where a script has gone */
-    if (found && node_find_home(host, folder, NULL, &node))
+    if (found && node_find_home(host, folder, NULL, &node) &&
+        !(guesses && (!*node.home || is_home_taken(host, nodes, &node))))
         host_nodes_add(host, nodes, &node);
     else
         host_node_clear(&node);
@@ -310,10 +327,12 @@ static void add_unit_node(const struct host *host, const char *name, struct host
 void host_add_unit_nodes(const struct host *host, struct host_nodes *nodes)
 {
     json_t *names = unit_list_services(host);
-    for (size_t i = 0; i < json_array_size(names); i++) {
-        const char *name = in_list(names, i);
-        if (strcmp(name, "stagger.service") != 0 && strncmp(name, "stagger@", 8) != 0)
-            add_unit_node(host, name, nodes);
+    for (int pass = 0; pass < 2; pass++) {
+        for (size_t i = 0; i < json_array_size(names); i++) {
+            const char *name = in_list(names, i);
+            if (strcmp(name, "stagger.service") != 0 && strncmp(name, "stagger@", 8) != 0)
+                add_unit_node(host, name, pass == 1, nodes);
+        }
     }
     json_decref(names);
 }

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "node/guard/guard.h"
+#include "node/chain/obstacle.h"
 #include "node/backup/backup.h"
 #include "node/backup/folder.h"
 #include "node/home/halt_settings.h"
@@ -382,6 +383,21 @@ static void report_missing_signer(const struct agent *agent, struct concerns *al
         next.remedy);
 }
 
+/* Returns why the agent's chain cannot be followed, or "". */
+static const char *find_obstacle(const struct agent *agent)
+{
+    bool is_following = agent->follow.stage == AGENT_RUNNING;
+    return is_following || !agent->chain ? "" : obstacle_get_sentence(agent->chain);
+}
+
+/* Returns the command that helps with the agent's trouble. */
+static struct shell_line choose_trouble_remedy(const struct agent *agent)
+{
+    if (agent_is_in_maintenance(agent))
+        return SHELL_LINE("stagger", "unpause");
+    return *find_obstacle(agent) ? SHELL_LINE("stagger", "check") : SHELL_LINE("stagger", "forget");
+}
+
 /* Returns the problem that keeps the agent from working, or "". While it reads blocks, one counts
  * only after it has lasted or kept returning for GONE_MS, because more blocks might follow. An
  * agent that is started during planned work can have no node to read blocks from. */
@@ -391,6 +407,8 @@ static const char *find_agent_trouble(const struct agent *agent)
     bool lacks_node = !status_node_answers(agent) || agent->guard.progress.catches_up;
     if (!agent->follow.ready && lacks_node && planned_explains_absence(agent))
         return "";
+    if (*find_obstacle(agent))
+        return find_obstacle(agent);
     if (agent->follow.stage != AGENT_READING)
         return log->progresses ? "" : log->waiting_for;
     return agent_measure_trouble_ms(agent) > GONE_MS ? log->trouble : "";
@@ -463,8 +481,7 @@ void concerns_check_node(const struct agent *agent, struct concerns *all)
                            concern_add(all, MESSAGE_NODE,
                                        is_away ? MESSAGE_CRITICAL : MESSAGE_ERROR, "agent", 0, "%s",
                                        waits),
-                           agent_is_in_maintenance(agent) ? SHELL_LINE("stagger", "unpause")
-                                                          : SHELL_LINE("stagger", "forget"));
+                           choose_trouble_remedy(agent));
     if (agent->turn.started && agent->feed && agent->follow.ready)
         check_node_blocks(agent, all);
     for (uint32_t i = 0; i < all->count; i++)

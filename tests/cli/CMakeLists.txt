@@ -4,6 +4,8 @@ stagger_command(command_table command 60 sh "${CMAKE_CURRENT_SOURCE_DIR}/command
 stagger_pytest(test_run_cli command 300 test_run_cli.py)
 stagger_pytest(test_tx_cli command 300 test_tx_cli.py PROPERTIES COST 20)
 stagger_pytest(test_chain_cli command 300 test_chain_cli.py)
+stagger_pytest(test_chain_forks command 300 test_chain_forks.py)
+stagger_pytest(test_check_compose command 120 test_check_compose.py)
 stagger_pytest(test_chain_proposals command 300 test_chain_proposals.py)
 stagger_pytest(test_keys_command command 600 test_keys.py PROPERTIES COST 20)
 stagger_pytest(test_notify command 300 test_notify.py)

@@ -44,6 +44,7 @@ foreach(patch IN ITEMS good panics drops_peer)
     stagger_script(real_group_order_${patch} real 4200 ${serial})
 endforeach()
 stagger_script(real_containers real 1800 ${serial}) # needs root and docker.io
+stagger_script(real_compose real 1200 ${serial}) # needs root, docker.io and Compose 2
 stagger_script(real_rollback real 2400 ${serial}) # needs root and docker.io
 stagger_pytest(real_agreed real 2400 test_agreed.py ${serial})
 stagger_pytest(real_trial real 900 test_trial.py ${serial})

@@ -101,6 +101,8 @@ class Ledger:
         self.votes_for_nil = lambda height, consensus: False
         self.slashing = None         # of a plain Cosmos SDK: {"window": ..., "share": 10^18 for all, "missed", "until", "prefix"}
         self.on_status = None
+        self.round = 0               # of the next commits
+        self.commit_hash, self.header_hash = light.commit_hash, light.header_hash  # a fork can have others
         self.lock = threading.RLock()
         self.produce()
 
@@ -138,7 +140,7 @@ class Ledger:
         sigs = []
         for member in self.sets[height]:
             sigs.append((light.NIL if self.votes_for_nil(height, member[0]) else light.FOR_BLOCK, member[0], time, b""))
-        commit = {"height": height, "round": 0, "id": block_id, "sigs": sigs}
+        commit = {"height": height, "round": self.round, "id": block_id, "sigs": sigs}
         seeds = {v.consensus: v for v in self.validators}
         for i, (flag, address, when, _) in enumerate(sigs):
             signer = seeds[address]
@@ -159,7 +161,7 @@ class Ledger:
             header = {
                 "block": 11, "app": 0, "chain_id": self.chain_id, "height": height, "time": time,
                 "last_block_id": last["id"] if last else light.NO_ID,
-                "last_commit_hash": light.commit_hash(last["commit"]) if last else light.tree([]),
+                "last_commit_hash": self.commit_hash(last["commit"]) if last else light.tree([]),
                 "data_hash": light.txs_hash([tx.raw for tx in chosen]),
                 "validators_hash": light.members_hash(self.sets[height]),
                 "next_validators_hash": light.members_hash(self.sets[height + 1]),
@@ -167,7 +169,7 @@ class Ledger:
                 "last_results_hash": light.results_hash(last["bound"] if last else []),
                 "evidence_hash": light.tree([]), "proposer": self.sets[height][0][0],
             }
-            digest = light.header_hash(header)
+            digest = self.header_hash(header)
             block_id = (digest, 1, hashlib.sha256(digest).digest())
             self.blocks.append({
                 "header": header, "id": block_id, "txs": [tx.raw for tx in chosen], "results": results,

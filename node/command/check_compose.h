@@ -1,0 +1,16 @@
+/* Finds out for `stagger check` whether `docker compose up` would undo what the agent installs. */
+#ifndef STAGGER_NODE_COMMAND_CHECK_COMPOSE_H
+#define STAGGER_NODE_COMMAND_CHECK_COMPOSE_H
+
+#include "node/settings/settings.h"
+
+enum compose_risk {
+    COMPOSE_NO_RISK,
+    COMPOSE_RESTARTS,  /* it keeps the image, but might replace the container */
+    COMPOSE_GOES_BACK, /* it brings the old image back, now or after the next new version */
+};
+
+/* Judges the node's container with the rights of the calling user, which should be the agent's. Explains any risk in `why`. */
+enum compose_risk check_compose_image(const struct settings *settings, struct fault *why);
+
+#endif

@@ -1,0 +1,104 @@
+#include "node/docker/compose_file.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/base/filter.h"
+#include "node/base/json_value.h"
+#include "node/base/rights.h"
+#include "node/base/wake.h"
+#include "node/docker/docker.h"
+#include "node/docker/look.h"
+
+#define ANSWER_MS 10000
+#define CONFIG_MAX ((size_t)1 << 20)
+#define LABEL "com.docker.compose."
+
+/* Prints the project as JSON. Its own variables have lower-case names that it does not export, so Compose does not substitute them. */
+static const char script[] =
+    "set -f\n"
+    "option=$1 project=$2 folder=$3 files=$4 variables=$5\n"
+    "set -- --project-name \"$project\" --project-directory \"$folder\"\n"
+    "IFS=,\n"
+    "for file in $files; do set -- \"$@\" --file \"$file\"; done\n"
+    "for file in $variables; do set -- \"$@\" --env-file \"$file\"; done\n"
+    "cd \"$folder\" 2>/dev/null && exec docker compose \"$@\" config --format json $option 2>/dev/null\n";
+
+struct inspection {
+    zloop_t *loop;
+    json_t *container;
+};
+
+static void on_inspected(void *owner, const struct docker_reply *reply)
+{
+    struct inspection *inspection = owner;
+    inspection->container = reply->ok ? json_incref(reply->body) : NULL;
+    zloop_timer(inspection->loop, 1, 1, loop_end, NULL);
+}
+
+/* Returns the Engine's description of the container (json_decref), or NULL. */
+static json_t *inspect_container(const char *socket, const char *name)
+{
+    struct inspection inspection = {.loop = zloop_new()};
+    const struct docker_request request = {.owner = &inspection, .done = on_inspected};
+    struct docker_call *call = NULL;
+    struct fault unused;
+    assert(inspection.loop);
+    struct docker *docker = docker_create(inspection.loop, socket, ANSWER_MS, &unused);
+    if (docker) {
+        docker_send(docker, &call, &request, "/containers/%s/json", name);
+        zloop_start(inspection.loop);
+    }
+    docker_destroy(&docker);
+    zloop_destroy(&inspection.loop);
+    return inspection.container;
+}
+
+/* Writes the image that `docker compose config OPTION` shows for the service in these labels, or "". */
+static void ask_for_image(const char *socket, const json_t *labels, const char *option,
+                          char image[DOCKER_IMAGE_MAX])
+{
+    static const char *const names[] = {LABEL "project", LABEL "project.working_dir",
+                                        LABEL "project.config_files",
+                                        LABEL "project.environment_file"};
+    char host[DOCKER_SOCKET_MAX + 32];
+    const char *words[12] = {"env", host, "sh", "-c", script, "sh", option};
+    snprintf(host, sizeof host, "DOCKER_HOST=unix://%s", socket);
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        words[7 + i] = in_text(labels, names[i]);
+    struct filter filter = {.argv = (char *const *)words,
+                            .timeout_ms = ANSWER_MS,
+                            .output = malloc(CONFIG_MAX),
+                            .room = CONFIG_MAX};
+    struct fault unused;
+    assert(filter.output);
+    json_t *project = filter_run(&filter, &unused)
+                          ? json_loadb(filter.output, filter.output_size, 0, NULL)
+                          : NULL;
+    const json_t *service =
+        json_object_get(json_object_get(project, "services"), in_text(labels, LABEL "service"));
+    snprintf(image, DOCKER_IMAGE_MAX, "%s", in_text(service, "image"));
+    json_decref(project);
+    free(filter.output);
+}
+
+bool compose_file_read(const char *socket, const char *container, struct compose_file *file)
+{
+    RIGHTS_AS(0);
+    char unexpanded[DOCKER_IMAGE_MAX] = "";
+    json_t *about = docker_name_is_valid(container) ? inspect_container(socket, container) : NULL;
+    const json_t *config = json_object_get(about, "Config");
+    const json_t *labels = json_object_get(config, "Labels");
+    bool is_composed = *in_text(labels, LABEL "project") != '\0';
+    *file = (struct compose_file){.is_literal = false};
+    snprintf(file->running, sizeof file->running, "%s", in_text(config, "Image"));
+    if (is_composed)
+        ask_for_image(socket, labels, "", file->written);
+    if (*file->written)
+        ask_for_image(socket, labels, "--no-interpolate", unexpanded);
+    file->is_literal = *unexpanded && !strchr(unexpanded, '$');
+    json_decref(about);
+    return is_composed;
+}

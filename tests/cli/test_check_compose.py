@@ -1,0 +1,74 @@
+"""Tests what `stagger check` says about Docker Compose, with a mock Engine and a mock of `docker compose config`. tests/real/compose.py has the real ones.
+
+    pytest tests/cli/test_check_compose.py
+"""
+import os
+
+from tests.cli.test_setup import Host, describe_container
+
+DOCKER = """#!/bin/sh
+cd "$(dirname "$0")/../srv" || exit
+case "$*" in
+"compose --project-name p --project-directory $PWD --file $PWD/a.yml --file $PWD/b.yml config --format json") . ./.env; eval "image=$(cat a.yml)" ;;
+*" --no-interpolate") image=$(cat a.yml) ;;
+*) exit 1 ;;
+esac
+echo "{\\"services\\": {\\"node\\": {\\"image\\": \\"$image\\"}}}"
+"""
+
+
+class Compose(Host):
+    def setUp(self) -> None:
+        super().setUp()
+        folder = self.root / "srv"
+        self.container = describe_container("node", ["simd", "start"], 1, service="node")
+        self.container["Config"]["Labels"] |= {f"com.docker.compose.{name}": value for name, value in (
+            ("project", "p"), ("project.working_dir", str(folder)), ("project.config_files", f"{folder}/a.yml,{folder}/b.yml"))}
+        self.engine(self.container)
+        self.put("bin/docker", DOCKER, 0o755)
+        self.put("srv/a.yml", "${NODE_IMAGE}")
+        self.put("srv/.env", "NODE_IMAGE=node:v1\n")
+        self.hook = f"true node {folder}/.env"
+
+    def read_line(self, hook: str) -> str:
+        self.write("agent.conf", f"[chain]\nkind = cosmos\nnode = http://127.0.0.1:1\n[agent]\ndir = {os.getcwd()}/agent\n[runtime]\ndriver = docker\n"
+                                 f"[docker]\ncontainer = node\nsocket = {self.root}/var/run/docker.sock\n" + (f"[hooks]\npost_start = {hook}\n" if hook else ""))
+        lines = self.run_command("check --json --config agent.conf", env={"PATH": f"{self.root}/bin:{os.environ['PATH']}"}).json["checks"]
+        return next(f"{line['result']} {line['text']}" for line in lines if line["topic"] == "settings")
+
+    def assert_no_risk(self, hook: str) -> None:
+        self.assertNotRegex(self.read_line(hook), "(?i)^(warning|FAILED)|compose ")
+
+    def test_without_a_hook_for_it(self) -> None:
+        for hook in ("", "true"):
+            self.assertRegex(self.read_line(hook), "^warning .*would bring the old image back: `stagger setup --post-start HOOK`")
+        self.assert_no_risk(self.hook)
+        self.assert_no_risk(str(self.put("bin/hook", "#!/bin/sh\nsed -i ... /srv/.env\n", 0o755)))
+
+    def test_the_images_differ_already(self) -> None:
+        self.put("srv/.env", "NODE_IMAGE=node:v0\n")
+        self.assertRegex(self.read_line(self.hook), "^warning .*image with node:v0: write node:v1 ")
+        self.put("srv/.env", "NODE_IMAGE=node:v1\n")
+        self.assert_no_risk(self.hook)
+
+    def test_the_file_does_not_use_the_variable(self) -> None:
+        self.put("srv/a.yml", "node:v1")
+        self.assertRegex(self.read_line(self.hook), r"^warning .*write image: \$\{NODE_IMAGE\}")
+        self.put("srv/a.yml", "${NODE_IMAGE}")
+        self.assert_no_risk(self.hook)
+
+    def test_the_hook_cannot_write_its_file(self) -> None:
+        hook = f"true node {self.root}/srv/other.env"
+        self.assertRegex(self.read_line(hook), "^warning the hook cannot update")
+        self.put("srv/other.env", "")
+        self.assert_no_risk(hook)
+
+    def test_compose_cannot_be_asked(self) -> None:
+        self.put("bin/docker", "#!/bin/sh\nexit 1\n", 0o755)
+        self.assertRegex(self.read_line(self.hook), "^note .*--no-recreate")
+        self.put("bin/docker", DOCKER, 0o755)
+        self.assert_no_risk(self.hook)
+
+    def test_a_container_without_compose(self) -> None:
+        self.container["Config"]["Labels"] = {}
+        self.assert_no_risk("")

@@ -1,0 +1,122 @@
+"""Tests that `docker compose up -d` changes nothing after a patch, a rollback and an upgrade at a height, with the hook of RUNTIME.md as it is printed.
+
+    STAGGER=build/dev/stagger python3 -m tests.real.compose      as root, with Compose 2 or later
+
+The Engine, Compose and the nodes (Cosmos SDK 0.50) are real. A second validator has most of the voting power and no agent. So few get no permit of the
+open draw, so `runtime.signs_on` gives them.
+"""
+import json
+import re
+import shlex
+import subprocess
+import textwrap
+
+from tests import SOURCE
+from tests.real.driver_hosts import (
+    FIRST,
+    PATIENCE_S,
+    SECOND,
+    ComposeHost,
+    DockerHost,
+    VotingNet,
+    start_hosts,
+    start_supervisors,
+)
+from tests.real.height_drivers import vote_for_upgrade
+from tests.real.rollback import await_trial_end, show
+from tests.support.net import need_stagger, poll, skip
+
+GUIDE = (SOURCE / "node/guide/RUNTIME.md").read_text().partition("\n### Docker Compose\n")[2].partition("\n### ")[0]
+OTHER_VARIABLES = "# the operator's\nSECRET=a b\n"
+PATCH = "simd:patch"
+
+
+class UnequalNet(VotingNet):
+    def stake_of(self, number: int) -> str:
+        return f"{(16, 1)[number]}00000000stake"
+
+
+def find_in_guide(pattern: str) -> str:
+    found = re.search(pattern, GUIDE)
+    assert found, pattern
+    return found[1]
+
+
+def read_warning(host: ComposeHost) -> str:
+    """Returns what `check` says about Compose."""
+    done = subprocess.run([*host.enter(), *host.format_command("check", "--json")], stdout=subprocess.PIPE, text=True, check=False)
+    return "".join(f"{line['result']} {line['text']}" for line in json.loads(done.stdout)["checks"] if re.search(r"(?i)compose\b[^/]", line["text"]))
+
+
+def follow_guide(host: ComposeHost) -> None:
+    """Types the guide's commands, with the folders and the container of this host."""
+    host.write_file(find_in_guide(r"    image: (.*)"))
+    (host.folder / ".env").write_text(OTHER_VARIABLES)
+    (host.folder / "keep-image").write_text(find_in_guide(r"(?s)```sh\n(.*?)```"))
+    for line in textwrap.dedent(find_in_guide(r"\n\n((?:    sudo .*\n)+)")).splitlines():
+        line = re.sub("/srv/node|/usr/local/bin", str(host.folder), line).replace(" node ", f" {host.container} ")
+        words = shlex.split(line.removeprefix("sudo "))
+        host.run(*(host.format_command(*words[1:]) if words[0] == "stagger" else words))
+
+
+def check_hook_as_service(host: ComposeHost) -> None:
+    """Runs the hook with the user, groups, umask and read-only folders that the agent has in its unit."""
+    variables, engine = host.folder / ".env", host.supervisors.engine
+    expected, before = variables.read_text(), variables.stat()
+    variables.write_text(f"NODE_IMAGE=old\n{OTHER_VARIABLES}")
+    host.run("chmod", "o+x", engine.folder, str(host.net.home), str(host.net.dir), str(host.folder))
+    host.run("unshare", "--mount", "sh", "-ec", 'for d in /usr /etc; do mount --bind -o ro $d $d; done; umask 077; exec "$@"', "sh",
+             "setpriv", "--reuid=nobody", "--regid=nogroup", "--groups=docker", "--no-new-privs", str(host.folder / "keep-image"), host.container,
+             str(variables))
+    assert variables.read_text() == expected
+    assert (variables.stat().st_uid, variables.stat().st_mode) == (before.st_uid, before.st_mode)
+
+
+def check_up_changes_nothing(host: ComposeHost, image_id: str, after: str) -> None:
+    engine = host.supervisors.engine
+    before = engine.container(host.container)
+    assert before["Image"] == image_id, before["Config"]["Image"]
+    assert (host.folder / ".env").read_text() == f"{OTHER_VARIABLES}NODE_IMAGE={before['Config']['Image']}\n"
+    assert not read_warning(host), read_warning(host)
+    host.compose("up", "-d")
+    now = engine.container(host.container)
+    assert (now["Id"], now["State"]["StartedAt"]) == (before["Id"], before["State"]["StartedAt"]), f"Compose has replaced the container after {after}"
+    assert [name for name in engine.running() if name.startswith(host.container)] == [host.container]
+    print(f"after {after}: {before['Config']['Image']} stays", flush=True)
+
+
+def cross_upgrade(host: ComposeHost, other: DockerHost) -> None:
+    host.bring(SECOND)
+    vote_for_upgrade(host.net, "")
+    poll((other.home / "data/upgrade-info.json").exists, "the chain halts", PATIENCE_S, 0.5)
+    other.prepare_restart(SECOND)
+    other.restart_node()
+    poll(lambda: f"upgrade {SECOND} has succeeded: this validator signs" in host.read_log(), "the upgrade succeeds", PATIENCE_S, 1)
+
+
+def main() -> None:
+    need_stagger()
+    if subprocess.run(["sh", "-c", "docker compose version"], capture_output=True, check=False).returncode != 0:
+        skip("there is no Docker Compose of version 2 or later")
+    kinds = [DockerHost, ComposeHost]
+    with start_supervisors([*kinds]) as supervisors, start_hosts(UnequalNet("cosmos", 2, "--external-nodes"), [*kinds], supervisors) as (other, host):
+        assert isinstance(other, DockerHost) and isinstance(host, ComposeHost)
+        host.set_up("--signs-on=yes")
+        assert re.match("warning .*would bring the old image back", read_warning(host)), read_warning(host)
+        follow_guide(host)
+        check_hook_as_service(host)
+        host.start_agent()
+        await_trial_end(host)
+        check_up_changes_nothing(host, host.build_image(FIRST), "the setup")
+
+        patch = supervisors.engine.build(PATCH, f"FROM simd:{FIRST}\nENV PATCH=1\n", {})
+        show(host, "reboot", "--to", PATCH, "--wait")
+        check_up_changes_nothing(host, patch, "a patch")
+        show(host, "rollback", "--wait")
+        check_up_changes_nothing(host, host.build_image(FIRST), "a rollback")
+        cross_upgrade(host, other)
+        check_up_changes_nothing(host, host.build_image(SECOND), "an upgrade")
+
+
+if __name__ == "__main__":
+    main()
