@@ -4,6 +4,7 @@
 """
 import hashlib
 import os
+import shutil
 import subprocess
 from collections.abc import Callable
 from pathlib import Path
@@ -59,16 +60,16 @@ class Forks(Case):
             node.hooks["abci_query"] = lambda *_: node.reply(b"", *refusal)
         return node
 
-    def set_up(self, url: str) -> Any:
+    def set_up(self, url: str, mode: str = "--dry-run") -> Any:
         os.makedirs("root/etc", exist_ok=True)
         self.write("root/etc/passwd", "root:x:0:0:root:/root:/bin/sh\n", 0o644)
-        return self.run_command(["setup", "--root", "root", "--yes", "--dry-run", "--user", "root", "--node", url])
+        return self.run_command(["setup", "--root", "root", "--json", mode, "--user", "root", "--node", url])
 
     def configure(self, node: Node) -> None:
         self.write("agent.conf", f"[chain]\nkind = cosmos\nnode = {node.server.url}\n[agent]\ndir = {os.getcwd()}/agent\n[gossip]\noff = yes\n")
 
-    def read_node_line(self) -> str:
-        lines = self.run_command("check --json --config agent.conf").json["checks"]
+    def read_node_line(self, config: str = "agent.conf") -> str:
+        lines = self.run_command(f"check --json --config {config}").json["checks"]
         return next(f"{line['result']} {line['text']}" for line in lines if line["topic"] == "node")
 
     def assert_accepted(self, url: str) -> None:
@@ -103,9 +104,9 @@ class Forks(Case):
     def test_the_right_node_ends_it(self) -> None:
         self.configure(self.serve(refusal=(1, "", "")))
         self.assertIn(CANNOT, self.read_node_line())
-        done = self.run_command(["setup", "--yes", "--config", "agent.conf", "--node", self.serve().server.url])
+        done = self.set_up(self.serve().server.url, "--yes")
         self.assertEqual(done.status, 0, done)
-        self.assertRegex(self.read_node_line(), "^ok ")
+        self.assertRegex(self.read_node_line("root/etc/stagger/agent.conf"), "^ok ")
 
     def test_status_gives_the_reason(self) -> None:
         obstacles = self.list_obstacles()
@@ -119,7 +120,7 @@ class Forks(Case):
                     agent.terminate()
                 self.assertNotEqual(done.status, 0, done)
                 self.assertRegex(done.out, f"{CANNOT}.*{reason}")
-            subprocess.run(["rm", "-r", "agent"], check=True)
+            shutil.rmtree("agent")
 
     def test_a_trouble_that_passes_is_no_reason(self) -> None:
         catching_up = self.serve(refusal=(1, "", ""))

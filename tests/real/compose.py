@@ -49,14 +49,16 @@ def read_warning(host: ComposeHost) -> str:
 
 
 def follow_guide(host: ComposeHost) -> None:
-    """Types the guide's commands, with the folders and the container of this host."""
+    """Types the guide's commands, with the folders, the container and the Engine of this host."""
     host.write_file(find_in_guide(r"    image: (.*)"))
     (host.folder / ".env").write_text(OTHER_VARIABLES)
     (host.folder / "keep-image").write_text(find_in_guide(r"(?s)```sh\n(.*?)```"))
     for line in textwrap.dedent(find_in_guide(r"\n\n((?:    sudo .*\n)+)")).splitlines():
         line = re.sub("/srv/node|/usr/local/bin", str(host.folder), line).replace(" node ", f" {host.container} ")
         words = shlex.split(line.removeprefix("sudo "))
-        host.run(*(host.format_command(*words[1:]) if words[0] == "stagger" else words))
+        if words[0] == "stagger":
+            words = host.format_command(*words[1:], "--node-home", str(host.home), *host.list_setup_options())
+        host.run(*words)
 
 
 def check_hook_as_service(host: ComposeHost) -> None:
