@@ -174,7 +174,6 @@ add_library(stagger_node STATIC
     command/chain_validators.c
     command/check.c
     command/check_alerts.c
-    command/check_compose.c
     command/check_config.c
     command/check_files.c
     command/check_finding.c
@@ -257,6 +256,7 @@ add_library(stagger_node STATIC
     driver/bus.c
     driver/bus_unit.c
     driver/command.c
+    driver/compose_risk.c
     driver/container.c
     driver/daemon.c
     driver/docker.c

@@ -13,9 +13,9 @@
 #include "node/base/rights.h"
 #include "node/chain/obstacle.h"
 #include "node/chain/session.h"
-#include "node/command/check_compose.h"
 #include "node/command/check_finding.h"
 #include "node/command/control.h"
+#include "node/driver/compose_risk.h"
 #include "node/driver/driver.h"
 #include "node/driver/remedy.h"
 #include "node/home/free_space.h"
@@ -284,7 +284,7 @@ static void on_next_setting_checked(void *owner, enum check_topic topic, bool is
 static void check_compose_keeps_image(struct host_check *check, const struct settings *settings)
 {
     struct fault why;
-    enum compose_risk risk = check_compose_image(settings, &why);
+    enum compose_risk risk = compose_judge_risk(settings, &why);
     if (risk != COMPOSE_NO_RISK)
         add_finding(check, TOPIC_SETTINGS, risk == COMPOSE_GOES_BACK ? RESULT_WARNING : RESULT_NOTE,
                     "%s", why.text);

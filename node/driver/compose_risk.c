@@ -1,4 +1,4 @@
-#include "node/command/check_compose.h"
+#include "node/driver/compose_risk.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -81,7 +81,7 @@ static bool check_image_is_kept(const struct compose_file *file, char *const *ho
                           "${NODE_IMAGE} there (RUNTIME.md, Docker Compose), then `stagger check`");
 }
 
-enum compose_risk check_compose_image(const struct settings *settings, struct fault *why)
+enum compose_risk compose_judge_risk(const struct settings *settings, struct fault *why)
 {
     RIGHTS_AS(0);
     struct compose_file file;

@@ -1,6 +1,6 @@
 /* Finds out for `stagger check` whether `docker compose up` would undo what the agent installs. */
-#ifndef STAGGER_NODE_COMMAND_CHECK_COMPOSE_H
-#define STAGGER_NODE_COMMAND_CHECK_COMPOSE_H
+#ifndef STAGGER_NODE_DRIVER_COMPOSE_RISK_H
+#define STAGGER_NODE_DRIVER_COMPOSE_RISK_H
 
 #include "node/settings/settings.h"
 
@@ -11,6 +11,6 @@ enum compose_risk {
 };
 
 /* Judges the node's container with the rights of the calling user, which should be the agent's. Explains any risk in `why`. */
-enum compose_risk check_compose_image(const struct settings *settings, struct fault *why);
+enum compose_risk compose_judge_risk(const struct settings *settings, struct fault *why);
 
 #endif
