@@ -1,4 +1,4 @@
-"""Tests that `docker compose up -d` changes nothing after a patch, a rollback and an upgrade at a height, with the hook of RUNTIME.md as it is printed.
+"""Tests that `docker compose up -d` changes nothing after a failed patch, a good one, a rollback and an upgrade at a height, with the hook of RUNTIME.md as it is printed.
 
     STAGGER=build/dev/stagger python3 -m tests.real.compose      as root, with Compose 2 or later
 
@@ -87,6 +87,14 @@ def check_up_changes_nothing(host: ComposeHost, image_id: str, after: str) -> No
     print(f"after {after}: {before['Config']['Image']} stays", flush=True)
 
 
+def fail_patch(host: ComposeHost) -> None:
+    """The agent undoes it by the step `restore`, and only the hook after that puts the previous image back into .env."""
+    host.supervisors.engine.build("simd:broken", f"FROM simd:{FIRST}\nENV SIMD_MINIMUM_GAS_PRICES=broken\n", {})
+    done = subprocess.run([*host.enter(), *host.format_command("reboot", "--to", "simd:broken", "--wait")], check=False)
+    assert done.returncode != 0 and "step done: restore" in host.read_log()
+    await_trial_end(host)
+
+
 def cross_upgrade(host: ComposeHost, other: DockerHost) -> None:
     host.bring(SECOND)
     vote_for_upgrade(host.net, "")
@@ -103,13 +111,14 @@ def main() -> None:
     kinds = [DockerHost, ComposeHost]
     with start_supervisors([*kinds]) as supervisors, start_hosts(UnequalNet("cosmos", 2, "--external-nodes"), [*kinds], supervisors) as (other, host):
         assert isinstance(other, DockerHost) and isinstance(host, ComposeHost)
-        host.set_up("--signs-on=yes")
+        host.set_up("--signs-on=yes", "--attempts=1")
         assert re.match("warning .*would bring the old image back", read_warning(host)), read_warning(host)
         follow_guide(host)
         check_hook_as_service(host)
         host.start_agent()
         await_trial_end(host)
-        check_up_changes_nothing(host, host.build_image(FIRST), "the setup")
+        fail_patch(host)
+        check_up_changes_nothing(host, host.build_image(FIRST), "a patch that does not start")
 
         patch = supervisors.engine.build(PATCH, f"FROM simd:{FIRST}\nENV PATCH=1\n", {})
         show(host, "reboot", "--to", PATCH, "--wait")
