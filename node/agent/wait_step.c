@@ -10,6 +10,7 @@
 #include "node/status/planned.h"
 
 #define STEP_TEXT_MAX (RUNTIME_TARGET_MAX + 20)
+#define RETURN_MS 60000 /* from a node's start until it is in sync */
 #define STARTING "starting the node"
 #define RESTORING "restoring the previous version"
 #define CATCHING_UP "waiting for the node to catch up with the chain"
@@ -88,6 +89,16 @@ static bool is_about_absence(const struct agent *agent, const char *code)
     return strcmp(code, "node") == 0 || strcmp(code, "self") == 0;
 }
 
+/* Returns whether the turn is on time, or else its node has had no time to come back yet, as after
+ * a maintenance that was overdue. */
+static bool is_absence_ordinary(const struct agent *agent)
+{
+    int64_t started_ms = agent->queries.node_started_ms;
+    bool is_early = started_ms == 0 || started_ms < agent->alarm.turn.since_ms ||
+                    zclock_mono() - started_ms < RETURN_MS;
+    return planned_is_on_time(agent) || (agent->core.memory.state == COORD_SYNCING && is_early);
+}
+
 /* Returns whether the status has a reason for waiting that is no ordinary part of the step. A place
  * in the queue is ordinary as long as it gives an estimate. */
 static bool is_step_hindered(const struct agent *agent, const struct agent_waiter *waiter,
@@ -96,7 +107,7 @@ static bool is_step_hindered(const struct agent *agent, const struct agent_waite
     const struct agent_reason *why = &status->why;
     if (!why->code || waiter->releases_since.ms != 0)
         return false;
-    if (waiter->awaits_restart || planned_is_on_time(agent))
+    if (waiter->awaits_restart || is_absence_ordinary(agent))
         return !is_about_absence(agent, why->code);
     return why->lasts || !status_estimate_wait(agent, status).known;
 }
