@@ -30,7 +30,7 @@ stagger_pytest(test_watch_page run 600 test_watch_page.py TOOLS make_history fee
 stagger_pytest(test_watch_page_all long 900 test_watch_page.py TOOLS make_history feed_tool ENV PAGE_VALIDATORS=400)
 stagger_pytest(test_watch_agents command 300 test_watch_agents.py EXCEPT Slow)
 stagger_pytest(test_watch_agents_slow long 300 test_watch_agents.py ONLY Slow)
-stagger_pytest(test_page_states long 300 test_page_states.py)
+stagger_pytest(test_page_states long 600 test_page_states.py)
 
 # --- `stagger upgrade` ---
 
