@@ -44,14 +44,15 @@ class Host:
     def __init__(self, world):
         self.world, self.net = world, world.devnet("dcl", 7)
         self.home, self.backups = self.net.home_of(0), self.net.home / "backups"
-        self.pager_down, self.hook = self.net.home / "pager-down", world.tools / "hook"
+        self.pager_down, self.pages, self.hook = self.net.home / "pager-down", self.net.home / "pages", world.tools / "hook"
         self.backups.mkdir()
-        world.tool("page", f"test ! -e {self.pager_down}")
+        world.tool("page", f'test ! -e {self.pager_down} && echo "$STAGGER_NEWS_LINE" >>{self.pages}')
         world.tool("hook", "true")
         self.rpc = world.stack.enter_context(Proxy(self.net.urls[0]))
         self.agent = world.agent(0, world.in_its_hands(0) | {
             "chain.node": self.rpc.here, "process.backups": 2, "process.backup_dir": self.backups, "notify.command": world.tools / "page",
-            "hooks.pre_stop": self.hook, "group.members": f"{self.net.urls[0]}, {self.net.urls[6]}"})
+            "hooks.post_start": self.hook, "process.grace": "1s", "group.slot": "20s", "group.trial": "1s", "group.validators": self.net.urls[0],
+            "group.members": f"{self.net.urls[0]}, {self.net.urls[6]}"})
         world.ready(0)
         assert world.run(0, "stagger notify --test").returncode == 0
 
@@ -93,13 +94,13 @@ def limit_is_not_loaded(host):
     host.agent.write(limits__retry="2s")
 
 
-@row("settings", "warning", "has not loaded the change of process.grace: restart the agent")
+@row("settings", "warning", "has not loaded the change of process.restart: restart the agent")
 def setting_is_not_loaded(host):
-    host.agent.write(process__grace="7s")
+    host.agent.write(process__restart="300ms")
     return host.restart_agent
 
 
-@row("settings", "FAILED", "hooks.pre_stop.*is not an executable file")
+@row("settings", "FAILED", "hooks.post_start.*is not an executable file")
 def hook_is_missing(host):
     return move_away(host.hook)
 
@@ -123,7 +124,9 @@ def turns_are_held(host):
 
 @row("node", "warning", "down for maintenance")
 def node_is_paused(host):
-    host.world.run(0, "stagger pause --reason test --force")
+    host.await_line("group", "ok")
+    status, said = host.agent.command("pause", "--reason", "test", "--force")
+    assert status == 0, said
 
 
 @row("peers", "FAILED", "the node has none")
@@ -198,7 +201,7 @@ def table_is_repeated(host):
 @row("disk", "warning", r"wasm is 9\d % full")
 def disk_fills_up(host):
     folder = host.home / "wasm"
-    folder.mkdir()
+    folder.mkdir(exist_ok=True)
     if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=4m", "tmpfs", folder], check=False).returncode != 0:
         pytest.skip("nothing can be mounted here")
     host.world.stack.callback(subprocess.run, ["umount", "-l", folder], check=False)
@@ -235,20 +238,23 @@ def test_the_flags_of_the_agent_count(host):
     host.restart_agent()
 
 
-def test_a_receiver_is_judged_as_the_agent_has_loaded_it(host):
-    """The agent's own delivery fails, and a new address in the file does not help before a restart."""
+def test_a_new_address_needs_a_restart(host):
     address = host.net.home / "webhook"
     address.touch(0o600)
-    address.write_text(f"{host.rpc.here}/refuses\n")
+    address.write_text(f"{host.rpc.here}/old\n")
     host.agent.write(notify__command=None, notify__rules=None, notify__webhook=address)
     host.restart_agent()
     address.write_text(f"{host.rpc.here}/new\n")
     host.await_line("alerts", "warning", "has not loaded the change in the file of notify.webhook")
+
+
+def test_the_agents_own_deliveries_count(host):
     host.pager_down.touch()
-    host.agent.write(notify__command=f"{host.world.tools}/page --again", notify__webhook=None)
+    host.agent.write(notify__command=f"{host.world.tools}/page --again", notify__webhook=None, notify__rules=None)
     host.restart_agent()
-    host.net.node("kill", 1)
+    make_room = disk_fills_up(host)
     host.await_line("alerts", "FAILED", "notify.command has not accepted")
     host.pager_down.unlink()
     host.await_line("alerts", "ok")
-    host.net.node("start", 1)
+    host.world.until(lambda: "a disk is filling up" in host.pages.read_text(), "the warning is delivered")
+    make_room()
