@@ -9,10 +9,13 @@ import shutil
 import signal
 import subprocess
 import tempfile
+import time
 import unittest
 from collections.abc import Callable
 from pathlib import Path
+from unittest import mock
 
+from tests.support import chain_model
 from tests.support.agent_case import CLEAN, Agent, Proxy
 from tests.support.chain_model import Ledger, Node
 from tests.support.net import PATIENCE_S, STAGGER, Devnet, poll
@@ -209,12 +212,15 @@ class Jailed(unittest.TestCase):
         self.assertIn("critical", said)
 
     def test_votes_for_nil_bring_jail_no_closer(self) -> None:
+        self.enterContext(mock.patch.object(chain_model, "BASE_S", int(time.time()) - 41 * chain_model.BLOCK_S))  # the last block is new
         ledger = Ledger("dcl", validators=4)
         ledger.slashing = {"window": 100, "share": 9 * 10**17, "missed": 0, "until": 0, "prefix": "osmo", "program": "osmosisd"}
         ledger.votes_for_nil = lambda height, consensus: consensus == ledger.validators[2].consensus and height % 3 == 0
         for _ in range(40):
             ledger.produce()
-        self.assertNotIn("it has missed", self.show_status(ledger, "in the set and signing"))
+        said = self.show_status(ledger, "block 41")
+        self.assertNotIn("it has missed", said)
+        self.assertNotIn("no new blocks", said)
 
     def test_a_node_that_is_starting(self) -> None:
         """A starting node reports blocks before it reports its validator. That is no reason to look for a different node."""
@@ -243,8 +249,9 @@ class Jailed(unittest.TestCase):
             self.assertNotIn("signs for no validator", log.read_text())
 
     def test_too_little_stake(self) -> None:
-        said = self.shown("UNBONDED", "others have more stake", "critical")
+        said = self.shown("UNBONDED", "others have more stake")
+        self.assertRegex(said, r"(?m)^critical .*others have more stake")
         self.assertRegex(said, "tx staking delegate osmovaloper1.* --gas-prices PRICE`.*`osmosisd query tx HASH` shows code: 0")
 
     def test_bonded_outside_the_consensus_set(self) -> None:
-        self.assertNotIn("critical", self.shown("BONDED", "others have more stake").lower())
+        self.assertRegex(self.shown("BONDED", "others have more stake"), r"(?m)^note .*others have more stake")
