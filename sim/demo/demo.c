@@ -20,6 +20,7 @@
 #define TURN_BLOCKS 40        /* of one turn, with what it waits for, at the very most */
 #define STATUS_UNTRUE 3
 #define ORDER_WORDS 24
+#define PROPOSE_MS 1000     /* that a block waits for a proposer that is down, at least */
 #define PROPOSAL_TIME "15s" /* in which all vote on an upgrade */
 
 bool demo_fail(struct demo *demo)
@@ -34,7 +35,7 @@ static bool network_start(struct demo *demo)
 {
     const struct demo_options *options = &demo->options;
     char net[DEVNET_PATH_MAX], log[DEVNET_PATH_MAX], count[16], floor[24], port[16];
-    char block[INPUT_DURATION_MAX], empty[INPUT_DURATION_MAX];
+    char block[INPUT_DURATION_MAX], empty[INPUT_DURATION_MAX], propose[INPUT_DURATION_MAX];
     bool dcl = options->number[DEMO_CHAIN] == CHAIN_DCL;
     int64_t block_ms = (int64_t)options->number[DEMO_BLOCK_TIME];
     char *words[] = {"stagger",
@@ -56,6 +57,8 @@ static bool network_start(struct demo *demo)
                      block,
                      "--empty-blocks",
                      empty,
+                     "--timeout-propose",
+                     propose,
                      demo->options.given[DEMO_UPGRADE] ? "--proposal-time" : NULL,
                      PROPOSAL_TIME,
                      NULL};
@@ -65,6 +68,7 @@ static bool network_start(struct demo *demo)
     (void)snprintf(floor, sizeof floor, "%" PRIu64, demo->charter.min_validators);
     (void)snprintf(port, sizeof port, "%u", demo->base_port);
     input_duration_text(block_ms, block);
+    input_duration_text(block_ms > PROPOSE_MS ? block_ms : PROPOSE_MS, propose);
     bool idles = dcl && !options->given[DEMO_EMERGENCY];
     input_duration_text(idles ? 3 * block_ms : block_ms, empty); /* DCL's ten minutes are long */
     demo->phase = DEMO_NETWORK;
@@ -104,15 +108,55 @@ static void network_step(struct demo *demo)
     (void)agents_start(demo);
 }
 
-/* Everybody signs, and a draw has said what the floor is: from here on it counts. */
+/* Returns whether the latest block shows a signature of every validator. The first block shows none. */
+static bool have_all_signed(const struct demo *demo)
+{
+    bool all = judge_head(demo->judge) > 1;
+    for (uint32_t i = 0; all && i < demo->count; i++)
+        all = view_signed_lately(judge_view(demo->judge), i, 1);
+    return all;
+}
+
+static bool do_all_nodes_answer(const struct demo *demo)
+{
+    bool all = true;
+    for (uint32_t i = 0; i < demo->count; i++)
+        all = all && demo->nodes[i].version[0];
+    return all;
+}
+
+static bool has_any_permit(const struct demo *demo)
+{
+    bool any = false;
+    for (uint32_t i = 0; i < demo->count; i++)
+        any = any || judge_turn(demo->judge, i).permit;
+    return any;
+}
+
+/* Asks each agent that has not accepted yet to install the new version. Returns whether all have. */
+static bool ask_all_to_patch(struct demo *demo)
+{
+    static const char *const words[] = {"reboot", "--to", DEMO_VERSION_NEW, NULL};
+    bool all = true;
+    for (uint32_t i = 0; i < demo->count && !demo->failed; i++)
+        all = demo_order(demo, i, words) && all;
+    return all;
+}
+
+/* Begins the story once all validators sign. For turns, the agents are asked a moment earlier, so
+ * that they are in the queue of the first draw; the judge then begins with that draw at the latest. */
 static void agents_step(struct demo *demo)
 {
-    if (!judge_all_live(demo->judge) || judge_floor(demo->judge) == 0)
+    const bool *given = demo->options.given;
+    if (!given[DEMO_UPGRADE] && !given[DEMO_EMERGENCY] && judge_head(demo->judge) > 1 &&
+        do_all_nodes_answer(demo))
+        (void)ask_all_to_patch(demo);
+    if (!have_all_signed(demo) && !has_any_permit(demo))
         return;
     judge_begin(demo->judge);
-    if (demo->options.given[DEMO_UPGRADE])
+    if (given[DEMO_UPGRADE])
         (void)demo_upgrade_begin(demo);
-    else if (demo->options.given[DEMO_EMERGENCY])
+    else if (given[DEMO_EMERGENCY])
         demo_emergency_begin(demo);
     else
         demo->phase = DEMO_ASKING;
@@ -151,11 +195,7 @@ bool demo_order(struct demo *demo, uint32_t validator, const char *const *words)
 
 static void asking_step(struct demo *demo)
 {
-    static const char *const words[] = {"reboot", "--to", DEMO_VERSION_NEW, NULL};
-    bool all = true;
-    for (uint32_t i = 0; i < demo->count && !demo->failed; i++)
-        all = demo_order(demo, i, words) && all;
-    if (all)
+    if (ask_all_to_patch(demo))
         demo->phase = DEMO_TURNS;
 }
 
@@ -264,7 +304,7 @@ static bool prepare(struct demo *demo)
     bool dcl = demo->options.number[DEMO_CHAIN] == CHAIN_DCL;
     demo->charter = charter_default(dcl ? "dcl-demo-1" : "kira-demo-1", quorum,
                                     (int64_t)demo->options.number[DEMO_BLOCK_TIME]);
-    demo->start_ms = zclock_mono();
+    demo->start_ms = demo->said_ms = zclock_mono();
     demo->limit_ms = demo->start_ms + START_LIMIT_MS;
     if (!demo_place_make(demo) ||
         !devnet_port_choose(2 * demo->count + 1, &demo->base_port, &demo->fault))

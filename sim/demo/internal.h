@@ -101,6 +101,7 @@ struct demo_node { /* of one validator, as one sees it from outside */
     int64_t down_ms;                  /* Unix: since when it is down */
     char said[DEMO_DOING_MAX];        /* in the lines, last */
     const char *crossing;             /* with --upgrade: how far it is; static, NULL */
+    bool has_failed; /* with --upgrade: the plan's version has exited at its start */
 };
 
 struct demo_chain { /* with --upgrade: one of those that followed each other */
@@ -164,6 +165,7 @@ struct demo {
     uint32_t down_count, down_room;
 
     int64_t start_ms, limit_ms; /* monotonic */
+    int64_t said_ms;            /* monotonic: when the latest line was printed */
     bool terminal;
     uint32_t lines; /* of the table that stands in the terminal */
 };
@@ -184,6 +186,8 @@ void demo_upgrade_clear(struct demo *demo);
 /* "kira-demo-2 block 45", and how far everybody is: "7 have stopped, 5 run again, 5 see blocks"; "" while the chain runs. */
 void demo_upgrade_head(const struct demo *demo, char text[DEMO_DOING_MAX]);
 void demo_upgrade_news(const struct demo *demo, char text[DEMO_DOING_MAX]);
+/* Writes what the upgrade is waiting for: the votes, the plan's time, the nodes or the trial's end. */
+void demo_upgrade_describe_wait(const struct demo *demo, char text[DEMO_DOING_MAX]);
 
 /* What the blocks say of each: whether all is as it should be. Then the same in words. */
 bool demo_upgrade_judge(const struct demo *demo, struct result rows[DEMO_UPGRADES]);

@@ -20,6 +20,7 @@
 #define ENDPOINT_MAX DEMO_WEB_MAX
 #define SEED_FILE "seed" /* KEY@tcp://host:port */
 #define SEEDS 3
+#define PAGE_AGENT 0   /* serves the live page */
 #define MARGIN_MS 4000 /* of an agent's expected time over the work itself */
 
 const char *demo_file(const struct demo *demo, const char *name, uint32_t validator,
@@ -168,7 +169,9 @@ bool demo_place_make(struct demo *demo)
 
 /* --- the agents' settings --- */
 
-/* What the devnet says of the node: [chain], [account], and on DCL the charter's min_validators. */
+/* Writes what the devnet says of the node: [chain], [account], and on DCL the charter's
+ * min_validators. Only the agent of the live page keeps chain.others, to show blocks while its node
+ * is down. A new agent waits 20 s for such nodes before it starts its own, and none runs yet. */
 static bool settings_begin(struct demo *demo, uint32_t validator, FILE *out)
 {
     char path[DEVNET_PATH_MAX], name[32], error[INPUT_ERROR_MAX], *text;
@@ -177,6 +180,11 @@ static bool settings_begin(struct demo *demo, uint32_t validator, FILE *out)
     devnet_dir_file(&demo->net, name, path);
     if (!input_file(path, DEVNET_PATH_MAX * 4, true, &text, &size, error))
         return fault_set(&demo->fault, "%s: %s", path, error);
+    char *others = validator == PAGE_AGENT ? NULL : strstr(text, "\nothers = ");
+    if (others) {
+        const char *end = others + 1 + strcspn(others + 1, "\n");
+        memmove(others, end, strlen(end) + 1);
+    }
     fputs(text, out);
     free(text);
     return true;
@@ -243,7 +251,7 @@ static void settings_put(const struct demo *demo, uint32_t validator, FILE *out)
     endpoint(demo, validator, reached);
     fprintf(out, "[gossip]\nlisten = %s\nadvertise = %s\n", reached, reached);
     seeds_put(demo, validator, out);
-    if (validator == 0)
+    if (validator == PAGE_AGENT)
         fprintf(out, "[web]\nlisten = %s\n", demo_web(demo, reached));
     demo_file(demo, "net/node", validator, "", path);
     fprintf(out,

@@ -12,6 +12,7 @@
 
 #define COLUMNS_MAX 200
 #define COLUMNS_FALLBACK 80
+#define SILENT_MS 5000 /* without a line, after which one says what the demo is waiting for */
 
 static const char *phase_words(const struct demo *demo)
 {
@@ -36,22 +37,30 @@ static const char *elapsed_text(const struct demo *demo, char text[WORDS_MAX])
     return text;
 }
 
+/* Returns the floor of the latest draw, or before the first one the least that the charter allows. */
+static uint32_t get_floor(const struct demo *demo)
+{
+    uint32_t floor = demo->judge ? judge_floor(demo->judge) : 0;
+    return floor > 0 ? floor : (uint32_t)demo->charter.min_validators;
+}
+
 /* --- lines --- */
 
-__attribute__((format(printf, 2, 3))) static void line(const struct demo *demo, const char *format,
-                                                       ...)
+__attribute__((format(printf, 2, 3))) static void line(struct demo *demo, const char *format, ...)
 {
     char elapsed[WORDS_MAX], upgrade[DEMO_DOING_MAX];
     va_list arguments;
+    demo->said_ms = zclock_mono();
     printf("%5s  ", elapsed_text(demo, elapsed));
     if (demo->chain_count > 0) {
         demo_upgrade_head(demo, upgrade);
         printf("%s  ", upgrade);
     } else if (demo->emergency.height > 0) {
         printf("block %-4" PRId64 " ", judge_head(demo->judge));
-    } else if (demo->judge && judge_head(demo->judge) > 0)
+    } else if (demo->judge && judge_head(demo->judge) > 0) {
         printf("block %-4" PRId64 " live %u/%u floor %u  ", judge_head(demo->judge),
-               judge_live(demo->judge), demo->count, judge_floor(demo->judge));
+               judge_live(demo->judge), demo->count, get_floor(demo));
+    }
     va_start(arguments, format);
     vprintf(format, arguments);
     va_end(arguments);
@@ -61,7 +70,7 @@ __attribute__((format(printf, 2, 3))) static void line(const struct demo *demo, 
 /* Who waits is told once, not at every draw. */
 static bool is_news(const char *doing, const char *said)
 {
-    static const char waits[] = "waits";
+    static const char waits[] = "waiting";
     bool waits_on =
         strncmp(doing, waits, strlen(waits)) == 0 && strncmp(said, waits, strlen(waits)) == 0;
     return strcmp(doing, said) != 0 && !waits_on;
@@ -93,6 +102,23 @@ static void upgrade_put(struct demo *demo)
     memcpy(demo->said, news, sizeof news);
 }
 
+/* Prints what the demo is waiting for. */
+static void print_wait(struct demo *demo)
+{
+    char text[DEMO_DOING_MAX];
+    if (demo->chain_count > 0) {
+        demo_upgrade_describe_wait(demo, text);
+        line(demo, "%s", text);
+    } else if (demo->phase == DEMO_TURNS) {
+        line(demo, "%u of %u validators have had their turn", judge_back(demo->judge), demo->count);
+    } else if (demo->phase == DEMO_AGREEING) {
+        line(demo, "%" PRId64 " blocks until the halt",
+             demo->emergency.height - judge_head(demo->judge));
+    } else {
+        line(demo, "still waiting: %s", phase_words(demo));
+    }
+}
+
 static void lines_put(struct demo *demo)
 {
     char page[DEMO_WEB_MAX];
@@ -104,6 +130,8 @@ static void lines_put(struct demo *demo)
         line(demo, "%s", phase_words(demo));
     if (demo->phase != demo->phase_said && demo->phase == DEMO_AGENTS)
         line(demo, "live in a browser: http://%s/", demo_web(demo, page));
+    if (zclock_mono() - demo->said_ms >= SILENT_MS)
+        print_wait(demo);
     demo->phase_said = demo->phase;
     fflush(stdout);
 }
@@ -135,6 +163,8 @@ static void upgrade_head_put(struct demo *demo)
     char elapsed[WORDS_MAX], head[DEMO_DOING_MAX], news[DEMO_DOING_MAX];
     demo_upgrade_head(demo, head);
     demo_upgrade_news(demo, news);
+    if (!news[0])
+        demo_upgrade_describe_wait(demo, news);
     row(demo, "stagger demo  %s  %s  %s", elapsed_text(demo, elapsed), head, phase_words(demo));
     row(demo, "%s", news);
 }
@@ -143,7 +173,7 @@ static void head_put(struct demo *demo)
 {
     char elapsed[WORDS_MAX], bar[DEMO_VALIDATORS_MAX + 1], news[DEMO_DOING_MAX];
     uint32_t live = demo->judge ? judge_live(demo->judge) : 0;
-    uint32_t floor = demo->judge ? judge_floor(demo->judge) : 0;
+    uint32_t floor = get_floor(demo);
     for (uint32_t i = 0; i < demo->count; i++)
         bar[i] = i < live ? '#' : i < floor ? '!' : '-';
     bar[demo->count] = '\0';

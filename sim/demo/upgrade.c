@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "sim/demo/internal.h"
 #include "sim/report/words.h"
@@ -109,6 +110,29 @@ static struct demo_chain *find_node_chain(struct demo *demo, uint32_t validator)
                : NULL;
 }
 
+/* Returns whether this validator's node has the current plan's version, and its last words are a
+ * panic. */
+static bool has_new_version_panicked(const struct demo *demo, uint32_t validator)
+{
+    char path[DEVNET_PATH_MAX], target[DEVNET_PATH_MAX] = "", line[DEVNET_LINE_MAX];
+    demo_file(demo, "net/node", validator, "cosmovisor/current", path);
+    if (readlink(path, target, sizeof target - 1) < 0)
+        return false;
+    const char *slash = strrchr(target, '/');
+    if (!slash || strcmp(slash + 1, demo_plans[demo->upgrade].version) != 0)
+        return false;
+    devnet_log_tail(demo_file(demo, "agent", validator, "node.log", path), line);
+    return strstr(line, ": panic: ") != NULL;
+}
+
+static uint32_t count_failed_nodes(const struct demo *demo)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < demo->count; i++)
+        count += demo->nodes[i].has_failed;
+    return count;
+}
+
 /* Returns the text that shows how far a node is in the upgrade, or NULL before its halt. */
 static const char *describe_node_progress(const struct demo_node *node, bool halted, bool moved,
                                           bool sees)
@@ -116,7 +140,10 @@ static const char *describe_node_progress(const struct demo_node *node, bool hal
     if (!halted)
         return NULL;
     if (sees)
-        return "sees blocks of the next chain";
+        return node->has_failed ? "sees blocks again, with the previous version"
+                                : "sees blocks of the next chain";
+    if (node->pid == 0 && node->has_failed)
+        return "down: the new version fails to start";
     if (node->pid == 0)
         return "down: making the next chain's genesis";
     return moved ? "running again" : "halted at the plan's time";
@@ -136,6 +163,8 @@ static void count_node_progress(struct demo *demo, struct demo_upgrade *upgrade,
     bool halted = old->halted && (moved || !on || node->pid == 0 || node->height == old->head);
     bool launched = moved && node->version[0]; /* it answers */
     bool sees = launched && on->head > 0 && node->height >= on->first;
+    if (halted && node->pid == 0 && !node->has_failed)
+        node->has_failed = has_new_version_panicked(demo, validator);
     stage->ready++; /* its binary is installed from the start */
     stage->halted += halted;
     stage->launched += launched;
@@ -209,7 +238,7 @@ bool demo_upgrade_begin(struct demo *demo)
                                      .to = (uint32_t)(on - demo->chains)};
     upgrade->due_s = time(NULL) + AHEAD_S;
     for (uint32_t i = 0; i < demo->count; i++)
-        demo->nodes[i].asked = false;
+        demo->nodes[i].asked = demo->nodes[i].has_failed = false;
     refresh_progress(demo);
     demo->limit_ms = upgrade->begun_ms + (AHEAD_S + PATIENCE_S) * INT64_C(1000);
     demo->phase = DEMO_VOTING;
@@ -309,14 +338,44 @@ void demo_upgrade_head(const struct demo *demo, char text[DEMO_DOING_MAX])
 void demo_upgrade_news(const struct demo *demo, char text[DEMO_DOING_MAX])
 {
     const struct report_stage *stage = &demo->upgrades[demo->upgrade].stage;
+    uint32_t failed = count_failed_nodes(demo);
     text[0] = '\0';
     if (stage->proven)
         (void)snprintf(text, DEMO_DOING_MAX, "%s",
                        stage->attempt == 0 ? "the new version is final"
                                            : "the return to the old version is final");
+    else if (failed > 0 && stage->launched == 0)
+        (void)snprintf(text, DEMO_DOING_MAX, "%s fails to start on %u of %u nodes",
+                       demo_plans[demo->upgrade].version, failed, demo->count);
+    else if (failed > 0)
+        (void)snprintf(text, DEMO_DOING_MAX,
+                       "back on the previous version: %u are running again, %u see blocks",
+                       stage->launched, stage->enrolled);
     else if (stage->halted > 0)
         (void)snprintf(text, DEMO_DOING_MAX, "%u have stopped, %u are running again, %u see blocks",
                        stage->halted, stage->launched, stage->enrolled);
+}
+
+void demo_upgrade_describe_wait(const struct demo *demo, char text[DEMO_DOING_MAX])
+{
+    const struct demo_upgrade *upgrade = &demo->upgrades[demo->upgrade];
+    const struct demo_chain *on = &demo->chains[upgrade->to];
+    const char *version = demo_plans[demo->upgrade].version;
+    int64_t left_s = upgrade->due_s - time(NULL), left_blocks = on->first + TRIAL - on->head;
+    if (demo->phase == DEMO_VOTING)
+        (void)snprintf(text, DEMO_DOING_MAX, "waiting for the votes on %s", version);
+    else if (upgrade->stage.halted == 0)
+        (void)snprintf(text, DEMO_DOING_MAX, "the chain halts for %s in %" PRId64 " s", version,
+                       left_s > 0 ? left_s : 0);
+    else if (upgrade->stage.enrolled == demo->count)
+        (void)snprintf(text, DEMO_DOING_MAX, "%" PRId64 " more blocks until that is final",
+                       left_blocks > 0 ? left_blocks : 0);
+    else if (count_failed_nodes(demo) > 0 && upgrade->stage.launched == 0)
+        (void)snprintf(text, DEMO_DOING_MAX,
+                       "%s has failed; waiting for the agents to bring back the previous version",
+                       version);
+    else
+        (void)snprintf(text, DEMO_DOING_MAX, "waiting until all nodes see blocks again");
 }
 
 /* Returns the seconds from the last block of the old chain to the first block of the next, or 0 if

@@ -223,7 +223,7 @@ class Upgrade(Case):
         self.assertRegex(done.stdout, r"ok  returned +v0.4.15-no-start: 7 of 7 validators see blocks of kira-demo-2")
         chains = [json.loads(Path(path).read_text()) for path in glob.glob(glob.escape(folder) + "/net/chain/*/genesis.json")]
         first = {int(chain["initial_height"]) for chain in chains if chain["chain_id"] == "kira-demo-2"}
-        stood = max(int(height) for height in re.findall(r"kira-demo-2 block (\d+) +7 have stopped, 0 are running again", done.stdout))
+        stood = max(int(height) for height in re.findall(r"kira-demo-2 block (\d+) +\d have stopped, 0 are running again", done.stdout))
         self.assertEqual(first, {1, stood + 1}, "the old chain goes on where nobody has signed")
         page = Path(self.page).read_text()
         for words in ("A version that works", "A version that does not start", "is final"):
