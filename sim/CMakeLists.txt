@@ -213,6 +213,7 @@ add_library(stagger_sim STATIC
     model/valset.c
     report/answer.c
     report/basis.c
+    report/condition.c
     report/csv.c
     report/grid.c
     report/history.c

@@ -323,19 +323,26 @@ static int compare_names(const void *a, const void *b)
     return strcasecmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* Counts the validators whose operator's address, or else name, an earlier one has, unless a consensus address or a key tells them apart. */
-static void count_repeated_names(const struct validator_rows *rows, struct network_reading *reading)
+/* Counts the validators whose operator's address, or else name, an earlier one has, unless a consensus address or a key tells them apart.
+ * Returns whether the repeats are those of a list that is there several times: half of all names have one. A name that many share, such as
+ * "anonymous", is only one of those. */
+static bool count_repeated_names(const struct validator_rows *rows, struct network_reading *reading)
 {
     const char **names = array_new(rows->count, sizeof *names);
-    uint32_t count = 0;
+    uint32_t count = 0, repeated = 0;
     for (const struct validator_row *row = rows->list; row < rows->list + rows->count; row++)
         if (!row->left_out && *row->name && !*row->address && !*row->key)
             names[count++] = strlen(row->owner) >= OWNER_MIN ? row->owner : row->name;
     qsort(names, count, sizeof *names, compare_names);
-    for (uint32_t i = 1; i < count; i++)
-        if (strcasecmp(names[i - 1], names[i]) == 0 && reading->repeats++ == 0)
+    for (uint32_t i = 1; i < count; i++) {
+        if (strcasecmp(names[i - 1], names[i]) != 0)
+            continue;
+        repeated += i == 1 || strcasecmp(names[i - 2], names[i]) != 0;
+        if (reading->repeats++ == 0)
             (void)input_quote(names[i], reading->repeated);
+    }
     free(names);
+    return repeated > 1 && 2 * repeated >= count - reading->repeats;
 }
 
 static uint32_t count_repeated_addresses(const struct genesis *genesis)
@@ -368,9 +375,8 @@ bool rows_build_network(struct validator_rows *rows, struct genesis *genesis,
             "`query staking validators`, or a table with a column 'power' expected");
     if (!check_one_unit(rows, error) || !check_unit_words(rows, reading, error))
         return false;
-    count_repeated_names(rows, reading);
-    /* Two validators can have one name, but hardly a third of them. */
-    if (reading->has_several_dates && 3 * reading->repeats >= sums.count)
+    bool is_list_repeated = count_repeated_names(rows, reading);
+    if (reading->has_several_dates && is_list_repeated && 3 * reading->repeats >= sums.count)
         return input_fail(
             error,
             "'%s' is listed twice, and %u rows in all repeat a name; keep the rows of one date",

@@ -7,6 +7,7 @@
 
 #include "proto/base/shown.h"
 #include "proto/base/input.h"
+#include "sim/report/condition.h"
 
 #define REASONS_SHOWN 3
 
@@ -117,6 +118,12 @@ const char *answer_write_help(char text[ANSWER_TEXT_MAX], const struct summary *
     return text;
 }
 
+bool answer_leads_with_duration(const struct summary *s)
+{
+    double median = s->spreads[SPREAD_MAKESPAN].median;
+    return !s->upgrade && summary_is_long_halt_rare(s) && median >= 0 && median < REPORT_NEVER;
+}
+
 /* Adds the median and the bad case to the headline. */
 static void describe_duration(struct answer *answer, const struct summary *s)
 {
@@ -134,16 +141,31 @@ static void describe_duration(struct answer *answer, const struct summary *s)
         answer_headline(answer, "In the bad case, 1 run in 20, no end is seen.");
 }
 
-static void write_headline(struct answer *answer, const struct summary *s)
+static void describe_long_halt(struct answer *answer, const struct summary *s)
 {
-    char runs[WORDS_MAX], count[WORDS_MAX], what[ANSWER_TEXT_MAX], chance[ANSWER_TEXT_MAX];
-    words_number(runs, s->runs);
+    char what[ANSWER_TEXT_MAX], chance[ANSWER_TEXT_MAX];
     if (s->upgrade && s->spreads[SPREAD_STANDSTILL].count == 0)
         answer_headline(answer, "The simulation ends before the halt.");
     else
         answer_headline(answer, "%s in %s.", answer_name_long_halt(what, s),
                         answer_write_chance(chance, s->long_halts, s->runs));
-    describe_duration(answer, s);
+}
+
+static void write_headline(struct answer *answer, const struct summary *s)
+{
+    char runs[WORDS_MAX], count[WORDS_MAX], condition[CONDITION_MAX];
+    bool is_duration_first = answer_leads_with_duration(s);
+    words_number(runs, s->runs);
+    if (is_duration_first)
+        describe_duration(answer, s);
+    else
+        describe_long_halt(answer, s);
+    if (condition_write(condition, s->basis))
+        answer_headline(answer, "%s", condition);
+    if (is_duration_first)
+        describe_long_halt(answer, s);
+    else
+        describe_duration(answer, s);
     if (s->halts)
         answer_headline(answer, "%s in %s of %s run%s.",
                         s->upgrade ? answer_name_failed_upgrade(s, 1) : "The chain halts",
@@ -180,11 +202,29 @@ static void add_jail_findings(struct sheet *findings, const struct summary *s)
                   s->jailed.list[i].text);
 }
 
+void answer_explain_power(struct sheet *findings, const struct summary *s)
+{
+    char option[ANSWER_TEXT_MAX] = "";
+    if (!s->by_power || s->needed <= 0 || s->needed >= UNATTENDED_NEVER)
+        return;
+    int by_hand = (int)(1000 - s->needed) / 10;
+    if (!s->vary[0][0] && by_hand >= 4)
+        (void)snprintf(
+            option, sizeof option,
+            "; pass --vary no-agent=%d%%,%d%%,%d%%,%d%% to see how many can work by hand",
+            by_hand / 4, by_hand / 2, 3 * by_hand / 4, by_hand);
+    sheet_add(findings,
+              "That is a share of the voting power, not of the validators: it is missed sooner if "
+              "large ones work by hand%s.",
+              option);
+}
+
 static void add_findings(struct sheet *findings, const struct summary *s)
 {
     char chance[ANSWER_TEXT_MAX], help[ANSWER_TEXT_MAX], count[WORDS_MAX];
     if (answer_write_help(help, s))
         sheet_add(findings, "A%s", help + 1);
+    answer_explain_power(findings, s);
     if (s->runs < RARE_IN)
         sheet_add(findings,
                   "It takes at least %d runs to show that something is rarer than 1 in %d.",

@@ -24,8 +24,10 @@ struct answer {                         /* starts as zeros */
 /* Describes the runs of the first summary. Any others are strategies to compare it with. */
 void answer_describe_runs(struct answer *answer, const struct summary *summaries, uint32_t count);
 
-/* Describes the cells of a grid. Each has its `vary`, and no runs if it was not played. */
-void answer_describe_grid(struct answer *answer, const struct summary *cells, uint32_t count);
+/* Describes the cells of a grid. Each has its `vary`, and no runs if it was not played.
+ * `basis` is that of the whole grid. */
+void answer_describe_grid(struct answer *answer, const struct summary *cells, uint32_t count,
+                          const struct basis *basis);
 
 void answer_print(FILE *out, const struct answer *answer);
 void answer_clear(struct answer *answer);
@@ -47,6 +49,14 @@ const char *answer_name_long_halt(char text[ANSWER_TEXT_MAX], const struct summa
 
 /* Writes what would make a long halt rare, as a sentence that begins in lower case. Returns NULL if no run tells. */
 const char *answer_write_help(char text[ANSWER_TEXT_MAX], const struct summary *summary);
+
+/* Adds a finding after that sentence if it names a share of the voting power. The options count
+ * validators, so the finding says how to try it. */
+void answer_explain_power(struct sheet *findings, const struct summary *summary);
+
+/* Returns whether the headline begins with how long it takes, as that of restarts does unless they
+ * are likely to halt the chain or not to finish. */
+bool answer_leads_with_duration(const struct summary *summary);
 
 /* Returns the start of a sentence about the runs that did not end on the new version. */
 const char *answer_name_failed_upgrade(const struct summary *summaries, uint32_t count);

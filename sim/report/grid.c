@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "sim/report/answer.h"
+#include "sim/report/condition.h"
 
 #define HOUR_KEY "utc-hour="
 #define LABEL_MAX (2 * VARIED_MAX + 8)
@@ -156,6 +157,7 @@ static void describe_help(struct answer *answer, const struct extremes *e)
     const struct summary *cell = summary_is_long_halt_rare(e->best) ? e->worst : e->best;
     if (answer_write_help(help, cell))
         sheet_add(&answer->findings, "With %s, %s", write_label(label, cell), help);
+    answer_explain_power(&answer->findings, cell);
 }
 
 static void describe_halts(struct answer *answer, const struct extremes *e)
@@ -300,9 +302,10 @@ static void tabulate_cells(struct answer *answer)
     }
 }
 
-void answer_describe_grid(struct answer *answer, const struct summary *cells, uint32_t count)
+void answer_describe_grid(struct answer *answer, const struct summary *cells, uint32_t count,
+                          const struct basis *basis)
 {
-    char number[WORDS_MAX];
+    char number[WORDS_MAX], condition[CONDITION_MAX];
     struct extremes e = find_extremes(cells, count);
     *answer = (struct answer){.summaries = cells, .count = count};
     tabulate_cells(answer);
@@ -310,10 +313,16 @@ void answer_describe_grid(struct answer *answer, const struct summary *cells, ui
         answer_headline(answer, "No run was completed.");
         return;
     }
+    if (condition_write(condition, basis))
+        sheet_add(&answer->findings, "%s", condition);
+    bool is_duration_first = answer_leads_with_duration(e.worst);
+    if (is_duration_first)
+        describe_durations(answer, &e);
     describe_long_halts(answer, &e);
     if (!has_too_few_runs(answer))
         describe_best_hours(answer);
-    describe_durations(answer, &e);
+    if (!is_duration_first)
+        describe_durations(answer, &e);
     describe_bad_cases(answer, &e);
     describe_halts(answer, &e);
     describe_help(answer, &e);

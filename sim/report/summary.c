@@ -139,10 +139,18 @@ struct report_chance summary_estimate_chance(uint64_t count, uint64_t runs)
                                   count == runs ? 1 : middle + half};
 }
 
-bool tally_is_precise(const struct tally *tally)
+static uint64_t count_long_halts(const struct tally *tally, double long_s)
+{
+    uint64_t count = 0;
+    for (uint64_t k = 0; k < tally->counted.runs; k++)
+        count += tally->samples[k].halt_s > long_s;
+    return count;
+}
+
+bool tally_is_precise(const struct tally *tally, double long_s)
 {
     const struct summary *s = &tally->counted;
-    const uint64_t counts[] = {s->halts, s->finished, s->jails};
+    const uint64_t counts[] = {count_long_halts(tally, long_s), s->halts, s->finished, s->jails};
     for (size_t i = 0; i < sizeof counts / sizeof *counts; i++) {
         struct report_chance chance = summary_estimate_chance(counts[i], s->runs);
         if (chance.high - chance.low > 2 * PRECISE)
@@ -226,8 +234,7 @@ struct summary tally_summarise(struct tally *tally, double long_s)
 {
     struct summary s = tally->counted;
     s.long_s = long_s;
-    for (uint64_t k = 0; k < s.runs; k++)
-        s.long_halts += tally->samples[k].halt_s > long_s;
+    s.long_halts = count_long_halts(tally, long_s);
     double *values = array_new(s.runs, sizeof *values);
     for (int i = 0; i < SPREAD_COUNT; i++) {
         uint64_t count = 0;

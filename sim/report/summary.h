@@ -101,8 +101,9 @@ void tally_add(struct tally *tally, const struct result *row);
 /* Returns the summary of the rows, and leaves the tally empty. */
 struct summary tally_summarise(struct tally *tally, double long_s);
 
-/* Returns whether each probability is known to five points up or down. */
-bool tally_is_precise(const struct tally *tally);
+/* Returns whether each probability is known to five points up or down, that of a halt of over
+ * `long_s` included. */
+bool tally_is_precise(const struct tally *tally, double long_s);
 
 bool summary_is_long_halt_rare(const struct summary *summary);
 

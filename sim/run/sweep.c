@@ -146,7 +146,8 @@ static bool run_batches(struct sweep *sweep, struct batch *b, struct tally *tall
         if (ok && sweep->group->rank == 0)
             take_rows(sweep, b->all, count, tally);
         b->done += count;
-        if (as_needed && b->done % RUNS_STEP == 0 && tally_is_precise(tally))
+        if (as_needed && b->done % RUNS_STEP == 0 &&
+            tally_is_precise(tally, (double)sweep->config->long_ms / 1000))
             break;
     }
     progress_end(&b->progress);

@@ -296,7 +296,7 @@ static bool play_cells(struct grid *grid)
     for (uint32_t i = 0; i < grid->count && !run_interrupted; i++)
         if (!play_cell(grid, i))
             return false;
-    answer_describe_grid(&job->answer, grid->cells, grid->count);
+    answer_describe_grid(&job->answer, grid->cells, grid->count, &job->basis);
     sim_job_write_page(job);
     return true;
 }

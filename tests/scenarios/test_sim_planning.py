@@ -151,6 +151,34 @@ class Questions(unittest.TestCase):
         self.assertEqual(sum(map(int, counts)), 10 - rows[-1]["finished"])
 
 
+class Headlines(unittest.TestCase):
+    def test_the_guesses_stand_next_to_the_figure(self) -> None:
+        for words, guess in (("--no-agent 40% --people within:1h", "40% of the validators work by hand, and an operator takes up to 1h to act."),
+                             ("--lost 2", "every validator has an agent, and 2 of the validators are lost."),
+                             ("--vary no-agent=10%,40% --people day", "operators act between 9:00 and 17:00 of their time zone.")):
+            said = simulate(f"{UPGRADE} {words} --runs 2")[1]
+            self.assertIn(f"This assumes that {guess}", said.split("95 of 100")[0])
+
+    def test_restarts_lead_with_their_duration_unless_they_halt_the_chain(self) -> None:
+        for words, opening in (("--runs 2", "In half of all runs, the restarts are done"), ("--runs 2 --vary reboot=10s,20s", "The median makespan"),
+                               ("--runs 2 --strategy all-at-once --reboot 1h", "The chain halts for over")):
+            simulate(f"--validators 8 {words} --html page.html")
+            self.assertIn(f'"headline":"{opening}', Path("page.html").read_text(encoding="utf-8"))
+
+    def test_the_advice_on_voting_power_can_be_followed(self) -> None:
+        words = f"{UPGRADE} --no-agent 50% --runs 20"
+        advice = re.search(r"not of the validators[^;]*; pass (--vary \S+)", simulate(words)[1])
+        assert advice
+        cells = [row for row in simulate(f"{words} {advice[1]}")[0] if "summary" in row]
+        self.assertLess(cells[0]["long_halt_probability"], 0.05)
+
+    def test_a_grid_plays_until_the_chance_of_a_long_halt_is_known(self) -> None:
+        cell = simulate(f"{UPGRADE} --vary no-agent=34%")[0][-1]
+        self.assertTrue(0.2 < cell["long_halt_probability"] < 0.8, cell["long_halt_probability"])
+        low, high = cell["long_halt_interval"]
+        self.assertTrue(cell["runs"] == 400 or high - low <= 0.1, cell["runs"])
+
+
 class Ends(unittest.TestCase):
     def test_no_help_is_promised_that_the_runs_do_not_show(self) -> None:
         self.assertIn("not rarer than 1 in 20 even if all", simulate(f"{UPGRADE} --runs 20 --no-agent 60% --prepare 70m")[1])
@@ -244,6 +272,11 @@ class Tables(unittest.TestCase):
         days = "date,name,power\n" + "".join(f"2026-01-0{day},v{i},{500 + i + day}\n" for day in (1, 2) for i in range(6))
         self.assertIn("'v0' is listed twice", simulate("--genesis - --upgrade switch", 1, days)[1])
         self.assertIn("same name as an earlier one: 1", simulate("--genesis - --upgrade switch", 0, "name,power\nAnna,5\nb,4\nanna,3\n")[1])
+
+    def test_validators_that_have_kept_a_default_name(self) -> None:
+        for names in ["anonymous"] * 5, ["node"] * 3 + ["unknown"] * 3:
+            table = "name,power,height\n" + "".join(f"{name},{500 + i},{i // 3}\n" for i, name in enumerate([*names, *"abcdefg"]))
+            self.assertEqual(simulate("--genesis - --upgrade switch", given=table)[0][0]["members"], len(names) + 7)
 
     def test_time_zones_as_people_write_them(self) -> None:
         def play(title: str, *zones: str) -> tuple[float, str]:

@@ -210,7 +210,9 @@ class Summary(unittest.TestCase):
         s, runs = compute_summary(rows), len(rows)
         key = "standstill_s" if rows[0]["upgrade"] else "makespan_s"
         _, median, _, bad = compute_spread(rows, key)
-        self.assertRegex(answer["headline"], rf"^The chain halts for over [^.]* in {re.escape(write_chance(s['long_halts'], runs))}\.")
+        self.assertRegex(answer["headline"], rf"The chain halts for over [^.]* in {re.escape(write_chance(s['long_halts'], runs))}\.")
+        leads_with_duration = not rows[0]["upgrade"] and answer["rare"] and median != NEVER
+        self.assertRegex(answer["headline"], "^In half of all runs, the restarts" if leads_with_duration else "^The chain halts for over")
         self.assertEqual(re.findall(r"it is (\S+) or more", answer["headline"]), [write_time(bad, rows)] * (bad != NEVER))
         self.assertEqual(answer["rare"], s["long_halt_probability"] < 0.05)
         self.assertEqual(re.findall(r"if at least (\S+ %)", answer["findings"][0]), [write_amount(n, True) for n in [s.get("unattended_needed")] if n])
@@ -229,8 +231,10 @@ class Summary(unittest.TestCase):
         """Every share and every duration in it must be that of a cell, or of all rows."""
         key = "standstill_s" if groups[0][0]["upgrade"] else "makespan_s"
         everything = [row for rows in groups for row in rows]
-        first, rest = re.split(r"\. (?=[A-Z])", headline, maxsplit=1)
+        sentences = re.split(r"\. (?=[A-Z])", headline)
         counts = [sum(map(has_long_halt, rows)) for rows in groups]
+        first = sentences.pop(1 if headline.startswith("The median makespan") and 20 * max(counts) < len(groups[0]) else 0)
+        rest = ". ".join(sentences)
         least, most = (write_chance(count, len(groups[0])) for count in (min(counts), max(counts)))
         self.assertIn(re.findall(r"\d+ of \d+ runs \(.*?\)", first), ([most], [least, most]))
         self.assertLessEqual(set(re.findall(r"\d+ of \d+", rest)), {f"{count_halts(rows)} of {len(rows)}" for rows in [*groups, everything]})
