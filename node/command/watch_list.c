@@ -5,24 +5,47 @@
 #include "node/command/watch_list.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
 
+#include "node/base/stderr.h"
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
 
 #define FILE_MAX ((size_t)4 << 20)
-#define BLANKS " \t"
+#define CELL_BREAK '\f' /* stands for a line break within a quoted cell */
+#define BLANKS " \t\f"
 #define SEPARATORS BLANKS ",;|\"'"
 
 #define CELL_SEPARATORS ",;|\t"
-#define COLUMNS_MAX 32
+#define COLUMNS_MAX 256
+#define LINES_NAMED 8 /* in a note */
 
 struct column {
     char separator; /* 0: the list is not a table */
     uint32_t number;
+};
+
+struct table {
+    struct column agents;
+    uint32_t column_count;
+    bool is_for_nodes[COLUMNS_MAX]; /* its title says that its addresses are not of agents */
+};
+
+/* The lines that one note is about. */
+struct noted_lines {
+    uint32_t count, numbers[LINES_NAMED];
+};
+
+/* What is read of a file, and what is left out of it. */
+struct listing {
+    struct watch_agents *agents;
+    struct table table;
+    uint32_t line; /* the number of the one that is being read */
+    struct noted_lines without_agent, with_more, shifted;
 };
 
 /* Replaces the no-break spaces and typographic quotation marks of word processors by blanks, and
@@ -84,13 +107,21 @@ static bool is_address(const char *field)
     return colon && colon[1] != '\0' && field + strspn(field, "0123456789-T") != colon;
 }
 
+/* Returns whether a line begins with a number such as "#1", and has further cells and an address. */
+static bool is_numbered_row(const char *line)
+{
+    size_t digits = strspn(line + 1, "0123456789"), length = strcspn(line, "\n");
+    return digits > 0 && strchr(SEPARATORS, line[digits + 1]) &&
+           strcspn(line, CELL_SEPARATORS) < length && strcspn(line, ":") < length;
+}
+
 /* Returns whether a line has no fields: it is a comment as in agent.conf, a spreadsheet's choice of
  * separator, or a fence of Markdown. */
 static bool is_decoration(const char *line)
 {
     line += strspn(line, BLANKS);
-    return *line == '#' || strncmp(line, "; ", 2) == 0 || strncmp(line, "sep=", 4) == 0 ||
-           strncmp(line, "```", 3) == 0;
+    return (*line == '#' && !is_numbered_row(line)) || strncmp(line, "; ", 2) == 0 ||
+           strncmp(line, "sep=", 4) == 0 || strncmp(line, "```", 3) == 0;
 }
 
 /* Cuts the next line out of the text at *rest, which becomes NULL after the last one. Decoration is
@@ -106,8 +137,15 @@ static char *cut_next_line(char **rest)
     return line;
 }
 
+/* Returns whether a field can be a host without a port, such as 10.0.0.5 or node.example.org. */
+static bool has_inner_point(const char *field)
+{
+    const char *point = strchr(field, '.');
+    return point && point > field && isalnum((unsigned char)point[1]);
+}
+
 /* Returns how many lines are a title and headings: those up to the last heading above the first
- * address. */
+ * address. Below a heading, a line with a host is a row, whatever its other words are. */
 static uint32_t count_heading_lines(const char *text)
 {
     char *copy = strdup(text), *next = copy;
@@ -116,29 +154,68 @@ static uint32_t count_heading_lines(const char *text)
     assert(copy);
     for (uint32_t number = 1; next && !has_address; number++) {
         char *line = cut_next_line(&next);
-        bool is_heading = false;
+        bool is_heading = false, has_host = false;
         for (const char *field; !has_address && (field = cut_next_field(&line)) != NULL;) {
             has_address = is_address(field);
             is_heading = is_heading || is_heading_word(field);
+            has_host = has_host || has_inner_point(field);
         }
-        if (is_heading && !has_address)
+        if (is_heading && !has_address && !(has_host && count > 0))
             count = number;
     }
     free(copy);
     return count;
 }
 
-/* Returns the length of the cell at the start of `text`, which ends at a separator outside of quotes and tokens. */
+/* Returns the length of the quotation with which a cell begins, or 0 if it has none or that is not
+ * closed. A quotation mark further in, as in `rack 19"`, opens nothing. */
+static size_t measure_quotation(const char *cell)
+{
+    const char *at = cell + strspn(cell, " ");
+    if (*at != '"')
+        return 0;
+    while ((at = strchr(at + 1, '"')) != NULL && at[1] == '"')
+        at++;
+    return at ? (size_t)(at + 1 - cell) : 0;
+}
+
+/* Replaces the line breaks within quoted cells by CELL_BREAK, so that each row is one line. */
+static void join_lines_of_cells(char *text)
+{
+    for (char *cell = text; *cell;) {
+        bool is_skipped = (cell == text || cell[-1] == '\n') && is_decoration(cell);
+        size_t length = is_skipped ? 0 : measure_quotation(cell);
+        if (!strchr(CELL_SEPARATORS "\n", cell[length + strspn(cell + length, " ")]))
+            length = 0;
+        for (; length > 0; length--, cell++)
+            if (*cell == '\n')
+                *cell = CELL_BREAK;
+        cell += strcspn(cell, is_skipped ? "\n" : CELL_SEPARATORS "\n");
+        cell += *cell != '\0';
+    }
+}
+
+/* Returns the length of the cell at the start of a line, which ends at a separator outside of quotes and tokens. */
 static size_t measure_cell(const char *text, char separator)
 {
-    bool is_quoted = false;
-    size_t at = 0;
-    while (text[at] && text[at] != '\n' && (is_quoted || text[at] != separator)) {
-        size_t field = measure_field(text + at), line = strcspn(text + at, "\n");
-        is_quoted ^= text[at] == '"';
-        at += field > 0 && field <= line ? field : 1;
+    size_t at = measure_quotation(text);
+    while (text[at] && text[at] != separator) {
+        size_t field = measure_field(text + at);
+        at += field > 0 ? field : 1;
     }
     return at;
+}
+
+/* Returns whether the first `length` characters of the text contain an address. */
+static bool contains_address(const char *text, size_t length)
+{
+    char *copy = strndup(text, length), *rest = copy;
+    bool has_address = false;
+    assert(copy);
+    for (const char *field; !has_address && (field = cut_next_field(&rest)) != NULL;)
+        has_address = is_address(field);
+    free(copy);
+    return has_address;
 }
 
 /* Cuts the cell with this number out of a line; "" if it has fewer. */
@@ -158,9 +235,8 @@ static bool has_address_in_column(const char *rows, struct column column)
     bool has_address = false;
     assert(copy);
     for (char *next = copy; next && !has_address;) {
-        char *cell = cut_cell(cut_next_line(&next), column.separator, column.number);
-        for (const char *field; (field = cut_next_field(&cell)) != NULL;)
-            has_address = has_address || is_address(field);
+        const char *cell = cut_cell(cut_next_line(&next), column.separator, column.number);
+        has_address = contains_address(cell, strlen(cell));
     }
     free(copy);
     return has_address;
@@ -176,10 +252,11 @@ static int rate_title(const char *title)
     return strcasestr(title, "address") || strcasestr(title, "url") ? 2 : 1;
 }
 
-/* Finds the one column with addresses whose title fits best. If there is none, whole lines count. */
-static struct column find_agents_column(char *heading, const char *rows)
+/* Reads the titles, and finds the one column with addresses whose title fits best. If there is none,
+ * whole lines count. */
+static void read_titles(char *heading, const char *rows, struct table *table)
 {
-    struct column column = {.separator = heading[strcspn(heading, CELL_SEPARATORS)]}, best = {0};
+    struct column column = {.separator = heading[strcspn(heading, CELL_SEPARATORS)]};
     int best_rating = 0;
     for (; column.separator && *heading && column.number < COLUMNS_MAX; column.number++) {
         char *title = heading;
@@ -187,21 +264,57 @@ static struct column find_agents_column(char *heading, const char *rows)
         if (*heading)
             *heading++ = '\0';
         int rating = rate_title(title);
+        table->is_for_nodes[column.number] = rating == 0;
         if (rating < best_rating || !has_address_in_column(rows, column))
             continue;
-        best = rating > best_rating ? column : (struct column){0};
+        table->agents = rating > best_rating ? column : (struct column){0};
         best_rating = rating;
     }
-    return best;
+    table->column_count = column.number;
 }
 
-/* Returns the part of a row that names its agent: nothing if that cell is empty or says "none yet". */
-static char *cut_agents_part(char *line, struct column column)
+static void note_line(struct noted_lines *lines, uint32_t number)
 {
-    if (!column.separator || (!strchr(line, column.separator) && strchr(line, ':')))
-        return line;
-    char *cell = cut_cell(line, column.separator, column.number);
-    return strpbrk(cell, ".:") ? cell : cell + strlen(cell);
+    if (lines->count < LINES_NAMED)
+        lines->numbers[lines->count] = number;
+    lines->count++;
+}
+
+/* Returns how many more cells than titles a row has, apart from empty ones at its end. */
+static uint32_t count_extra_cells(const char *row, const struct table *table)
+{
+    uint32_t filled = 0;
+    for (uint32_t number = 1; *row; number++) {
+        size_t length = measure_cell(row, table->agents.separator);
+        if (strspn(row, " \"") < length)
+            filled = number;
+        row += length + (row[length] != '\0');
+    }
+    return filled > table->column_count ? filled - table->column_count : 0;
+}
+
+/* Cuts the part out of a row that names its agent: the cell in the agents' column, and `extra` more,
+ * since unquoted separators can have moved it that far. Notes an address in any other cell. */
+static char *cut_agents_part(struct listing *listing, char *row, uint32_t extra)
+{
+    const struct table *table = &listing->table;
+    char *part = row + strlen(row), *end = part;
+    bool has_more = false;
+    for (uint32_t number = 0; *row; number++) {
+        size_t length = measure_cell(row, table->agents.separator);
+        if (number == table->agents.number)
+            part = row;
+        if (number == table->agents.number + extra)
+            end = row + length;
+        if (number < table->agents.number || number > table->agents.number + extra)
+            has_more |= !(number < COLUMNS_MAX && table->is_for_nodes[number]) &&
+                        contains_address(row, length);
+        row += length + (row[length] != '\0');
+    }
+    if (has_more)
+        note_line(&listing->with_more, listing->line);
+    *end = '\0';
+    return part;
 }
 
 /* Adds the agents of one line. A word alone is a host's name. Several words without an address are
@@ -228,24 +341,90 @@ static bool add_line(struct watch_agents *agents, char *line, struct fault *faul
                             "begins with #");
 }
 
-static bool add_lines(struct watch_agents *agents, char *text, size_t size, struct fault *fault)
+/* Returns whether a row has more than separators and the dashes of a ruled line. */
+static bool has_words(const char *row)
 {
-    uint32_t before = watch_agents_count(agents);
+    return row[strspn(row, SEPARATORS "-:=+")] != '\0';
+}
+
+/* Adds the agents of a line below the headings. A row of a table whose cell is empty or says "none
+ * yet" is noted instead. */
+static bool add_row(struct listing *listing, char *row, struct fault *fault)
+{
+    char separator = listing->table.agents.separator;
+    if (!has_words(row))
+        return true;
+    if (!separator || (!strchr(row, separator) && strchr(row, ':')))
+        return add_line(listing->agents, row, fault);
+    uint32_t before = watch_agents_count(listing->agents);
+    uint32_t extra = count_extra_cells(row, &listing->table);
+    char *part = cut_agents_part(listing, row, extra);
+    if (strpbrk(part, extra > 0 ? ":" : ".:") && !add_line(listing->agents, part, fault))
+        return false;
+    uint32_t added = watch_agents_count(listing->agents) - before;
+    if (added == 0)
+        note_line(&listing->without_agent, listing->line);
+    else if (added > 1 && extra > 0)
+        note_line(&listing->shifted, listing->line);
+    return true;
+}
+
+static uint32_t count_cell_breaks(const char *line)
+{
+    uint32_t count = 0;
+    for (; *line; line++)
+        count += *line == CELL_BREAK;
+    return count;
+}
+
+static bool add_lines(struct listing *listing, char *text, size_t size, struct fault *fault)
+{
+    uint32_t before = watch_agents_count(listing->agents);
     char place[32];
     blank_out_typography(text, size);
+    join_lines_of_cells(text);
     uint32_t headings = count_heading_lines(text);
-    struct column column = {0};
-    for (uint32_t number = 1; text; number++) {
+    for (uint32_t row = 1; text; row++) {
         char *line = cut_next_line(&text);
-        if (number == headings && text)
-            column = find_agents_column(line, text);
-        if (number <= headings || add_line(agents, cut_agents_part(line, column), fault))
-            continue;
-        snprintf(place, sizeof place, "line %u", number);
-        return fault_within(fault, place);
+        uint32_t breaks = count_cell_breaks(line);
+        listing->line++;
+        if (row == headings && text)
+            read_titles(line, text, &listing->table);
+        if (row > headings && !add_row(listing, line, fault)) {
+            (void)snprintf(place, sizeof place, "line %u", listing->line);
+            return fault_within(fault, place);
+        }
+        listing->line += breaks;
     }
-    return watch_agents_count(agents) > before ||
+    return watch_agents_count(listing->agents) > before ||
            fault_set(fault, "it lists no agent; expected lines such as 10.0.0.5:26680");
+}
+
+/* Prints a note that names the lines, if there are any. It quotes nothing, since rows have tokens. */
+static void print_note(const char *path, const struct noted_lines *lines, const char *what,
+                       const struct table *table)
+{
+    char list[LINES_NAMED * 20 + 32] = "";
+    size_t used = 0;
+    for (uint32_t i = 0; i < lines->count && i < LINES_NAMED; i++)
+        used += (size_t)snprintf(list + used, sizeof list - used, "%sline %u", i ? ", " : "",
+                                 lines->numbers[i]);
+    if (lines->count > LINES_NAMED)
+        (void)snprintf(list + used, sizeof list - used, " and %u more", lines->count - LINES_NAMED);
+    if (lines->count > 0)
+        stderr_say("watch", "note: %s: %s: %s column %u", text_brief(path).text, list, what,
+                   table->agents.number + 1);
+}
+
+static void print_notes(const char *path, const struct listing *listing)
+{
+    print_note(path, &listing->without_agent, "left out, since there is no address in",
+               &listing->table);
+    print_note(path, &listing->with_more, "an address is left out, since agents are read only from",
+               &listing->table);
+    print_note(path, &listing->shifted,
+               "there are more cells than headings, so several addresses are taken for",
+               &listing->table);
 }
 
 bool watch_list_is_file_name(const char *argument)
@@ -267,12 +446,15 @@ bool watch_list_add_argument(struct watch_agents *agents, const char *argument, 
 {
     char error[INPUT_ERROR_MAX], *text = NULL;
     size_t size;
+    struct listing listing = {.agents = agents};
     if (!watch_list_is_file_name(argument))
         return watch_agents_add(agents, argument, fault);
     const char *path = strcmp(argument, "-") == 0 ? "/dev/stdin" : argument;
     bool good = input_text(path, FILE_MAX, false, &text, &size, error)
-                    ? add_lines(agents, text, size, fault)
+                    ? add_lines(&listing, text, size, fault)
                     : fault_set(fault, "%s", error);
     free(text);
+    if (good)
+        print_notes(path, &listing);
     return good || fault_within(fault, text_brief(path).text);
 }

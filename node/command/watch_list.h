@@ -12,7 +12,8 @@
 #include "node/command/watch_agents.h"
 
 /* Adds the agent at this address, or those that this file lists; "-" is standard input. A fault
- * names the line, and never shows a token. */
+ * names the line, and never shows a token. The rows and addresses of a table that are left out get a
+ * note on standard error. */
 MUST_CHECK bool watch_list_add_argument(struct watch_agents *agents, const char *argument,
                                         struct fault *fault);
 

@@ -68,12 +68,35 @@ class Lists(Case):
         for content in (f"{a}\n{b}".encode(), f"\ufeff# mine\r\n\r\n  {a}/  # note\r\n; old\r\n{short}\r\n".encode(), f"{a}\r{b}\r".encode(),
                         f"{a}\r\n{b}\r\n".encode("utf-16"), f'Name;URL\nM\xfcller;"{a}"\n;;\nb;{short};\n'.encode("cp1252"),
                         f"My agents\n\u201c{a}\u201d,\u00a0{b}\n".encode(), f"agents:\n  - {token}\n  - '{b}'\n".encode(), f"anna:\t{a}\t{b}\n".encode(),
-                        f"Name,Address\nsentry #1,{token}\nspare,\nnew,none yet\nb,{b}\n".encode(), f"sentry #1 {a} #2 x:1\n{b}".encode(),
+                        f"Name,Address\nsentry #1,{token}\nb,{b}\n".encode(), f"sentry #1 {a} #2 x:1\n{b}".encode(),
                         f'Name;RPC;Agent\n"a; b";127.0.0.1:1;{token}\nb;127.0.0.1:2;{b}\n'.encode(),
                         f"sep=,\nSaved at 12:30\nname,url\nanna\0,{a}\nbert,{b}\n".encode()):
             self.file.write_bytes(content)
             with self.subTest(content=content):
                 self.assertEqual([(row["url"], row["moniker"]) for row in self.rows("agents")], [(a, "a"), (b, "b")])
+
+    def test_cells_with_quotes_separators_and_line_breaks(self):
+        a, b = self.mocks.add(answer("a")), self.mocks.add(answer("b"))
+        for cell in '"paris\nrack 2"', '"a ""b"",\r\n# c"', 'rack 19" paris', '"paris', "paris, rack 2", "#1", "paris agent":
+            for content in f"Name,Agent\n{cell},{a}\ntokyo,{b}\n", f"No,Agent,Name\n1,{a},{cell}\n2,{b},tokyo\n":
+                self.file.write_bytes(content.encode())
+                with self.subTest(content=content):
+                    self.assertEqual([row["url"] for row in self.rows("agents")], [a, b])
+
+    def test_what_is_left_out_of_a_table_gets_a_note(self):
+        a, b = self.mocks.add(answer("a")), self.mocks.add(answer("b"))
+        token = b.replace("//", "//x:SECRET@")
+        for content, note, urls in (
+                (f'Name,Address\n"two\nlines",{a}\nspare,\nnew,none yet\n', "line 4, line 5: left out, since there is no address in column 2", [a]),
+                (f"Name,Agent,Spare\na,{a},{token}\n", "line 2: an address is left out, since agents are read only from column 2", [a]),
+                (f'Name,Agent\n"b,{token}\nrack 19",{a}\n', "line 2: an address is left out", [a]),
+                (f"Name,RPC,Agent\nparis, rack 2,{a},{b}\nc,{a},\n" + f"d,{a},{b}\n", "line 2: there are more cells than headings", [a, b, b])):
+            self.file.write_text(content)
+            with self.subTest(content=content):
+                done = self.watch("--json", *PATIENT, "--agent", "agents")
+                self.assertIn(f"note: agents: {note}", done.stderr)
+                self.assertNotIn("SECRET", done.stderr)
+                self.assertEqual(sorted(row["url"] for row in json.loads(done.stdout)["agents"]), sorted(urls))
 
     def test_addresses_files_and_standard_input_together(self):
         a, b, c = (self.mocks.add(answer(name)) for name in "abc")
