@@ -33,6 +33,11 @@ void setup_note_role(struct setup *setup)
     enum found_role_kind found = setup->role.kind;
     enum settings_role role = settings_role(setup->after);
     bool needs_account = settings_need_account(setup->after);
+    if (setup->import && !needs_account)
+        setup_add_line(setup->notes, "--import: no key is imported, since %s needs none",
+                       settings_watches_only(setup->after)
+                           ? "the agent of a Cosmos SDK chain"
+                           : "the agent of a node that is not a validator");
     if (found == FOUND_VALIDATOR && role == ROLE_FOLLOWER && setup->network.in_set)
         setup_add_line(
             setup->notes,

@@ -239,11 +239,11 @@ static bool install_account_key(struct setup *setup, struct fault *fault)
         install_set_rights(&place.passphrase_host, place.passphrase_file, &place.owner))
         setup_add_line(setup->changes, "%s: belongs to %s, and no one else can read it",
                        place.passphrase_file, setup->user.name);
-    if (!setup->import)
+    if (!setup->import || !settings_need_account(setup->after))
         return true;
     if (!locate_account_key(setup, &place))
-        return fault_set(fault, "--import: the settings already name a different way to sign, or "
-                                "none");
+        return fault_set(fault, "--import: the settings already name a different way to sign; "
+                                "remove it from [account], or leave out --import");
     if (!key_import_into_store(&place, setup->import, &changed, fault))
         return false;
     if (changed)

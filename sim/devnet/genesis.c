@@ -138,6 +138,8 @@ json_t *devnet_genesis_make(const struct devnet_plan *plan)
     else
         dcl_fill(app, plan);
     (void)json_object_set_new(root, "genesis_time", json_string(time));
+    if (plan->initial_height > 0)
+        (void)json_object_set_new(root, "initial_height", app_json_number(plan->initial_height));
     (void)json_object_set_new(root, "chain_id", json_string(plan->chain_id));
     if (plan->driver->kind != CHAIN_KIRA)
         app_dcl_set(root);

@@ -79,6 +79,7 @@ struct devnet_plan { /* of a genesis */
     const struct chain_driver *driver;
     const char *chain_id;
     int64_t time_ms;
+    uint64_t initial_height;
     uint64_t min_validators, proposal_s, enactment_s;
     uint64_t signed_blocks_window, jail_s; /* a plain chain; window 0: it jails nobody */
     uint64_t poor_send;                    /* 0: as usual */

@@ -12,6 +12,7 @@
 #include "proto/base/encoding.h"
 #include "proto/base/input.h"
 #include "sim/devnet/internal.h"
+#include "sim/devnet/past.h"
 
 #define SOCKET_OWN "chain/chain.sock"
 #define OTHERS 2 /* nodes that an agent's configuration names beside its own */
@@ -109,6 +110,16 @@ static bool folders_make(const struct devnet_dir *dir, struct fault *fault)
            devnet_make_folder(devnet_dir_file(dir, "agents", path), fault);
 }
 
+/* Returns whether the devnet begins with a past. One whose nodes or pace someone has chosen is for
+ * an experiment, and begins at height 1. */
+static bool wants_past(const struct devnet_dir *dir, const struct devnet_options *options)
+{
+    const bool *given = options->given;
+    return dir->genesis.kind == CHAIN_OPEN && !given[OPTION_VALIDATORS] &&
+           !given[OPTION_BLOCK_TIME] && !given[OPTION_EMPTY_BLOCKS] &&
+           !given[OPTION_EXTERNAL_NODES];
+}
+
 static bool genesis_write(const struct devnet_dir *dir, const struct devnet_options *options,
                           const struct devnet_seat *seats, struct fault *fault)
 {
@@ -134,6 +145,8 @@ static bool genesis_write(const struct devnet_dir *dir, const struct devnet_opti
         .count = dir->genesis.count,
         .trustees = dir->genesis.trustees,
     };
+    if (wants_past(dir, options))
+        devnet_past_plan(&plan, dir->block_time_ms);
     return devnet_write_json(devnet_dir_file(dir, "genesis.json", path), 0600,
                              devnet_genesis_make(&plan), fault);
 }

@@ -13,7 +13,7 @@
 
 #define COUNT(list) (sizeof(list) / sizeof(list)[0])
 #define DAY_MS 86400000
-#define PLAIN_BLOCK_MS 250 /* the first turns are drawn behind 512 blocks */
+#define PLAIN_BLOCK_MS 250 /* the first turns are drawn after 512 blocks, or 256 of a past */
 
 static const struct flag_row rows[OPTION_COUNT] = {
     [OPTION_CHAIN] = {"chain", CHAIN_CHOICE, VALUE_CHOICE, 0, 0, "kira",

@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #include "sim/devnet/internal.h"
+#include "sim/devnet/past.h"
 
 #define LOOK_MS 50 /* between two questions to what is starting */
 #define LIVE_MS 1000
@@ -231,7 +232,8 @@ static bool is_up(struct supervisor *supervisor, uint32_t process)
     if (process == DEVNET_CHAIN)
         return devnet_chain_listens(&supervisor->dir);
     if (!devnet_ask(&supervisor->dir, process, 2000, &state) ||
-        state.height < (int64_t)supervisor->dir.genesis.initial_height.n)
+        state.height < (int64_t)supervisor->dir.genesis.initial_height.n ||
+        state.height < devnet_past_get_end(&supervisor->dir))
         return false;
     supervisor->height = state.height;
     return true;

@@ -1,7 +1,10 @@
-"""Types the README's six tasks as they are printed, on the devnet that it sets up."""
+"""Types the README's six tasks as they are printed, on the devnet that it sets up and on a Cosmos one."""
 import os
 import re
 import subprocess
+import tempfile
+import unittest
+from itertools import pairwise
 from pathlib import Path
 
 from tests.cli.test_docs import find_code_blocks, read_section
@@ -9,20 +12,42 @@ from tests.support.net import STAGGER, claim_ports
 
 WHEN_READY = 'until stagger status | grep "in the set and signing"; do sleep 0.3; done'
 ENDING = "trap 'kill $!; wait; stagger devnet stop --dir .' EXIT"
+TASK_MAX_S = 90
 
 
-def test_the_readme(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("six")
+def type_tasks(folder, chain):
     start, = find_code_blocks(read_section("README.md", "### Try them"))
     cells = dict(re.findall(r"(?m)^\| ([a-z ]+) \| (`.*?) \|", read_section("README.md", "## Six tasks")))
     assert list(cells) == ["install", "check", "patch", "undo", "prepare an upgrade", "maintain"]
     check, patch, undo, prepare, pause, unpause = re.findall("`(.*?)`", " ".join(list(cells.values())[1:]))
-    lines = [ENDING, start.replace("--detach", f"--detach --base-port {claim_ports()}"), WHEN_READY, check,
+    lines = [ENDING, start.replace("--detach", f"--detach --base-port {claim_ports()} --chain {chain}"), WHEN_READY, check,
              f"{patch} --dry-run", f"{prepare} --dry-run", "test ! -e node/0/cosmovisor/upgrades",
              f"{patch} --wait", "stagger status", f"{undo} --wait", "stagger status", prepare, pause, f"{unpause} --wait"]
-    done = subprocess.run(["sh", "-ec", "\n".join(lines)], cwd=folder, env={"PATH": f"{Path(STAGGER).resolve().parent}:{os.environ['PATH']}", "HOME": str(folder)},
+    done = subprocess.run(["sh", "-ec", "\ndate +clock=%s\n".join([*lines, ":"])], cwd=folder, env={"PATH": f"{Path(STAGGER).resolve().parent}:{os.environ['PATH']}", "HOME": str(folder)},
                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     assert done.returncode == 0, done.stdout
+    times = [int(time) for time in re.findall(r"clock=(\d+)", done.stdout)]
+    print(done.stdout)
+    assert ("no key is imported" in done.stdout) == (chain == "cosmos"), done.stdout
+    assert "too much voting power" not in done.stdout
     assert re.search(r"(?s)version v2\n.*blocks to catch up.*version genesis\n", done.stdout), done.stdout
     assert not re.search(r"\b(IDLE|JOINING|WAITING|OFFLINE|SYNCING|SETTLING|DONE)\b", done.stdout)
     assert (folder / "mynet/node/0/cosmovisor/upgrades/v3/bin/noded").exists()
+    return max(end - begin for begin, end in pairwise(times))
+
+
+def type_the_readme(chain):
+    """Asserts that the tasks work, and returns the seconds that the slowest one took."""
+    with tempfile.TemporaryDirectory(prefix="six") as folder:
+        return type_tasks(Path(folder), chain)
+
+
+class Kira(unittest.TestCase):
+    def test_the_readme(self):
+        type_the_readme("kira")
+
+
+class Cosmos(unittest.TestCase):
+    def test_the_readme_keeps_no_one_waiting(self):
+        """The times hold on the virtual clock."""
+        self.assertLessEqual(type_the_readme("cosmos"), TASK_MAX_S)

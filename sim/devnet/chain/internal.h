@@ -115,7 +115,8 @@ bool chain_tell(struct chain *chain, uint32_t validator, const struct devnet_fra
  * every frame. */
 int64_t chain_step(struct chain *chain);
 
-/* Returns whether more than two thirds of the power are there and would sign the next block. */
+/* Returns whether more than two thirds of the power are there and would sign the next block. A past
+ * (devnet/past.h) begins only when all are. */
 bool chain_has_enough_nodes(const struct chain *chain, int64_t now);
 /* Writes the votes for the next block where the nodes read them, if they have changed. */
 void chain_publish_round(struct chain *chain);

@@ -5,6 +5,7 @@
 #include "proto/base/encoding.h"
 #include "sim/devnet/chain/internal.h"
 #include "sim/devnet/chain/mark.h"
+#include "sim/devnet/past.h"
 
 #define LATE_BLOCKS                                                                                \
     2 /* block times that a vote is waited for: a busy machine is no network's fault */
@@ -15,6 +16,8 @@
 static int64_t rest_until(const struct chain *c)
 {
     const struct devnet_dir *dir = c->dir;
+    if (c->state.height <= devnet_past_get_end(dir))
+        return c->committed_ms;
     bool first = c->state.first,
          second = c->state.last_header.height == (int64_t)dir->genesis.initial_height.n;
     bool wanted = c->pool->count > 0 || first || second || c->state.last_tx_count > 0;
@@ -44,6 +47,8 @@ bool chain_has_enough_nodes(const struct chain *c, int64_t now)
     for (uint32_t i = 0; i < set->count; i++)
         if (chain_peers_present(&c->peers, set->validators[i], c->state.height, now))
             power += set->members[i].power;
+    if (c->state.first && devnet_past_get_end(c->dir) > 0) /* a late node would miss all of it */
+        return power == set->power;
     return chain_set_decides(set, power);
 }
 

@@ -30,6 +30,7 @@
 #include "sim/devnet/node/remote_signer.h"
 #include "sim/devnet/node/rpc.h"
 #include "sim/devnet/node/signer.h"
+#include "sim/devnet/past.h"
 #include "sim/devnet/wire.h"
 
 #define TICK_MS 500
@@ -392,17 +393,28 @@ static bool note_vote(const struct node *node, const struct devnet_ballot *ballo
     return good || fault_set(fault, "%s: %s", path, strerror(errno));
 }
 
+/* Returns the time of a vote, from which the next block gets its own: the present, or in the chain's
+ * past one block time after the proposed block. */
+static struct time_stamp choose_vote_time(const struct node *node,
+                                          const struct devnet_propose *propose)
+{
+    struct time_stamp now = now_stamp();
+    int64_t past_ms = time_stamp_ms(&propose->time) + node->dir->block_time_ms;
+    if (propose->height < devnet_past_get_end(node->dir) && past_ms < time_stamp_ms(&now))
+        return devnet_time_of_ms(past_ms);
+    return devnet_time_behind(&now, &propose->time);
+}
+
 static void vote(struct node *node, const struct devnet_propose *propose)
 {
     struct devnet_frame frame = {.kind = FRAME_VOTE};
-    struct time_stamp now = now_stamp();
     struct fault fault;
     struct devnet_ballot ballot = {
         .chain_id = node->dir->genesis.chain_id,
         .height = propose->height,
         .round = propose->round,
         .id = propose->id,
-        .time = devnet_time_behind(&now, &propose->time),
+        .time = choose_vote_time(node, propose),
     };
     if (!devnet_signer_sign(&node->signer, &ballot, frame.vote.signature, &fault) ||
         !note_vote(node, &ballot, &fault)) {
