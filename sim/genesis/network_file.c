@@ -143,12 +143,26 @@ static json_t *parse_json_documents(const char *text, size_t size, char error[IN
     return documents;
 }
 
+/* Removes the zero bytes that some exports leave in a text, since the rows after the first one would
+ * be lost. Returns the new size. */
+static size_t remove_zero_bytes(char *text, size_t size)
+{
+    size_t used = 0;
+    for (size_t i = 0; i < size; i++)
+        if (text[i] != '\0')
+            text[used++] = text[i];
+    text[used] = '\0';
+    return used;
+}
+
 /* Parses a list of validators in JSON, YAML or a table. It can modify the text. */
 static bool parse_validator_list(char *text, size_t size, const struct file_job *job,
                                  char error[INPUT_ERROR_MAX])
 {
     const char *first = skip_preamble(text);
     bool json = *first == '{' || *first == '[';
+    if (!json)
+        size = remove_zero_bytes(text, size);
     bool yaml = !json && (strstr(text, "\n  tokens:") || strstr(text, "voting_power:") ||
                           strstr(text, "val_key:"));
     struct validator_rows rows = {.count = 0};

@@ -278,6 +278,9 @@ class Tables(unittest.TestCase):
             table = "name,power,height\n" + "".join(f"{name},{500 + i},{i // 3}\n" for i, name in enumerate([*names, *"abcdefg"]))
             self.assertEqual(simulate("--genesis - --upgrade switch", given=table)[0][0]["members"], len(names) + 7)
 
+    def test_a_zero_byte_does_not_end_the_table(self) -> None:
+        self.assertEqual(simulate("--genesis - --upgrade switch", given="name,power\na,15\nb,12\nc\0,9\nd,28\ne,7\n")[0][0]["members"], 5)
+
     def test_time_zones_as_people_write_them(self) -> None:
         def play(title: str, *zones: str) -> tuple[float, str]:
             table = f"name,power,{title}\n" + "".join(f'v{i},{500 - i},"{zones[i % len(zones)]}"\n' for i in range(8))
