@@ -49,10 +49,11 @@ class Host:
         world.tool("page", f'test ! -e {self.pager_down} && echo "$STAGGER_NEWS_LINE" >>{self.pages}')
         world.tool("hook", "true")
         self.rpc = world.stack.enter_context(Proxy(self.net.urls[0]))
+        members = f"{self.net.urls[0]}, {self.net.urls[6]}"
         self.agent = world.agent(0, world.in_its_hands(0) | {
             "chain.node": self.rpc.here, "process.backups": 2, "process.backup_dir": self.backups, "notify.command": world.tools / "page",
-            "hooks.post_start": self.hook, "process.grace": "1s", "group.slot": "20s", "group.trial": "1s", "group.validators": self.net.urls[0],
-            "group.members": f"{self.net.urls[0]}, {self.net.urls[6]}"})
+            "hooks.post_start": self.hook, "process.grace": "1s", "group.slot": "20s", "group.trial": "1s", "group.validators": members,
+            "group.members": members})
         world.ready(0)
         assert world.run(0, "stagger notify --test").returncode == 0
 
