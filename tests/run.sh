@@ -9,8 +9,8 @@
 #                               searches, and commands under sanitizers; one to two hours on two cores
 #     sh tests/run.sh seeds     all stories of the chaos test, then the other sweeps over seeds and moments; it takes hours, and
 #                               continues where it was stopped
-#     sh tests/run.sh real      real nodes and programs: sekaid, simd, CometBFT, cosmovisor, dockerd, systemd, serf, earlier
-#                               releases; those that are missing are built first, which needs Go (tests/real/README.md). It also
+#     sh tests/run.sh real      real nodes and programs: gaiad, wasmd, tmkms, sekaid, simd, CometBFT, cosmovisor, dockerd, systemd, serf,
+#                               earlier releases; those that are missing are built first, with Go and cargo (tests/real/README.md). It also
 #                               builds the presets that no other suite does, continues where it was stopped, and ends with one table
 #
 # In the first two no result depends on how fast the machine is. Ends with ctest's closing lines; the exit status is 0 when

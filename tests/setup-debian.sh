@@ -9,6 +9,7 @@
 #     sh tests/setup-debian.sh --all      also what the lints, every preset and sweeps over MPI use
 #     sh tests/setup-debian.sh --real     also what every preset uses, and what the tests with real programs run in: containers, networks, a browser
 #
+# Debian's Go and Rust are too old for the real programs, so --real only says if either is missing (tests/real/README.md).
 # As root, or through sudo. Elsewhere than on Debian it only says what is needed.
 set -eu
 
@@ -30,7 +31,11 @@ case "${1-}" in
 --apart) packages="bubblewrap mmdebstrap" ;;
 --lints) packages="$packages $lints" ;;
 --all) packages="$packages $extras" ;;
---real) packages="$packages $real" ;;
+--real)
+    packages="$packages $real"
+    command -v go >/dev/null || echo "There is no go, so the tests with real nodes will be skipped. Install Go 1.25.9 or later: https://go.dev/dl" >&2
+    command -v cargo >/dev/null || echo "There is no cargo, so the test with tmkms will be skipped. Install Rust: https://rustup.rs" >&2
+    ;;
 *)
     echo "usage: sh tests/setup-debian.sh [--build|--package|--apart|--lints|--all|--real]" >&2
     exit 1

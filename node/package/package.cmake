@@ -104,6 +104,7 @@ set(pages
     node/guide/SETTINGS.md
     node/guide/SPARE.md
     node/guide/STORAGE.md
+    node/guide/TESTED.md
     node/guide/UPGRADE.md
     node/guide/WEB.md
     node/guide/fleet.png

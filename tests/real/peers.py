@@ -6,10 +6,11 @@ say to the last byte what it is made of. Versions of CometBFT exclude each other
     python3 -m tests.real.peers --where NAME    the path of its program
 
 A build goes into $STAGGER_PEERS/NAME-VERSION, by default ~/.cache/stagger/peers/NAME-VERSION, and is made again only
-when the module's files change. Exit status 77: there is no Go, or one that is too old for the module.
+when the module's files change. Exit status 77: there is no Go, or one that is too old for the module; or no cargo, which tmkms needs.
 """
 import fcntl
 import hashlib
+import json
 import os
 import re
 import shutil
@@ -24,9 +25,12 @@ SKIP = 77
 TRIES = 3  # at fetching modules
 UNLOCKED = "-ldflags=-checklinkname=0"  # bytedance/sonic of that time links to names Go has since locked
 SDK_VERSION = "-X github.com/cosmos/cosmos-sdk/version.Version"  # what /abci_info and `version` say
+NO_DWARF = "-gcflags=all=-dwarf=false"  # with -s -w for the linker, the large programs build faster and are half the size
 FLAGS = {"sekaid": [UNLOCKED], "simd-0.45": [f"{UNLOCKED} {SDK_VERSION}=0.45.16"],
          "simd-0.46": [f"{UNLOCKED} {SDK_VERSION}=0.46.16"], "simd-0.47": [f"{UNLOCKED} {SDK_VERSION}=0.47.13"],
-         "simd-0.50": [f"-ldflags={SDK_VERSION}=0.50.9"], "simd-0.50-late": [f"-ldflags={SDK_VERSION}=0.50.10"]}
+         "simd-0.50": [f"-ldflags={SDK_VERSION}=0.50.9"], "simd-0.50-late": [f"-ldflags={SDK_VERSION}=0.50.10"],
+         "gaiad": [NO_DWARF, f"-ldflags=-s -w {SDK_VERSION}=v25.1.1"], "wasmd": [NO_DWARF, f"-ldflags=-s -w {SDK_VERSION}=0.70.4"]}
+WITH_CGO = {"gaiad", "wasmd"}  # They load libwasmvm from Go's module cache, by an rpath.
 GO = {**os.environ, "GOTOOLCHAIN": "local", "GOFLAGS": "-mod=readonly -buildvcs=false -trimpath", "CGO_ENABLED": "0"}
 
 
@@ -37,9 +41,12 @@ CHANGED = {"sekaid-next": ("sekaid", "github.com/KiraCore/sekai", "app/app.go", 
            "sekaid-patch": ("sekaid", "github.com/KiraCore/sekai", "types/constants.go", "SekaiVersion", 'SekaiVersion = "v0.4.13.1"\n')}
 # Programs of our own around the packages of a module: {name: (the module, the folder in it)}
 OWN = {"simd-faulty": ("simd-0.50", "faulty"), "simd-next": ("simd-0.50", "next")}
+# A module's program with peers/variant.go and the files of its folder `variant`, which can replace the program's own: {name: the module}
+VARIANTS = {f"{module}-variant": module for module in ("simd-0.50", "gaiad", "wasmd")}
+CRATES = {"tmkms": ("0.15.0", "softsign")}  # {name: (version, features)}; the crate's own Cargo.lock pins the rest
 
 
-class NoGo(Exception):
+class NoCompiler(Exception):
     """Why a peer cannot be built on this machine."""
 
 
@@ -55,7 +62,7 @@ def numbers(text):
 class Peer:
     def __init__(self, name):
         self.name, self.change = name, CHANGED.get(name)
-        self.module = MODULES / (self.change or OWN.get(name) or (name,))[0]
+        self.module = MODULES / (self.change or OWN.get(name) or (VARIANTS.get(name, name),))[0]
         text = (self.module / "go.mod").read_text(encoding="ascii")
         self.package = re.search(r"^tool (\S+)$", text, re.MULTILINE)[1]
         self.go = re.search(r"^go (\S+)$", text, re.MULTILINE)[1]
@@ -70,6 +77,8 @@ class Peer:
         if name in OWN:
             self.package = f"./{OWN[name][1]}"
             self.sources.append(f"{self.package}/main.go")
+        if name in VARIANTS:
+            self.sources += ["../variant.go", *sorted(f"variant/{path.name}" for path in self.module.glob("variant/*.go"))]
 
     def made_of(self):
         parts = [(self.module / file).read_bytes() for file in self.sources]
@@ -86,9 +95,9 @@ class Peer:
         try:
             said = subprocess.run(["go", "env", "GOVERSION"], stdout=subprocess.PIPE, text=True, check=True, env=GO)
         except (OSError, subprocess.CalledProcessError):
-            raise NoGo(f"{self.name} {self.version}: there is no go; {self.go} or newer is needed") from None
+            raise NoCompiler(f"{self.name} {self.version}: there is no go; {self.go} or newer is needed") from None
         if numbers(said.stdout) < numbers(self.go):
-            raise NoGo(f"{self.name} {self.version}: go is {said.stdout.strip()}, {self.go} or newer is needed")
+            raise NoCompiler(f"{self.name} {self.version}: go is {said.stdout.strip()}, {self.go} or newer is needed")
 
     def fetch(self):
         for left in reversed(range(TRIES)):
@@ -102,18 +111,34 @@ class Peer:
 
     def build(self):
         """Whole or not at all: another run may look at any moment."""
-        self.need_go()
-        self.fetch()
         self.folder.parent.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=self.folder.parent, prefix=".new-") as new:
             made = Path(new, "made")
             made.mkdir()
-            source = self.changed(Path(new)) if self.change else []
-            subprocess.run(["nice", "go", "build", *source, *(self.flags() or []), "-o", str(made / self.path.name),
-                            self.package], cwd=self.module, env=GO, check=True)
+            self.compile(Path(new), made / self.path.name)
             (made / "made-of").write_text(self.made_of())
             shutil.rmtree(self.folder, ignore_errors=True)
             made.rename(self.folder)
+
+    def compile(self, scratch, program):
+        self.need_go()
+        self.fetch()
+        source, package = self.changed(scratch) if self.change else [], self.package
+        if self.name in VARIANTS:
+            source, package = self.write_overlay(scratch), "./variant"
+        subprocess.run(["nice", "go", "build", *source, *(self.flags() or []), "-o", str(program), package], cwd=self.module,
+                       env={**GO, "CGO_ENABLED": str(int(self.module.name in WITH_CGO))}, check=True)
+
+    def locate(self, package):
+        """Returns the folder of a package's source, in Go's module cache."""
+        return Path(subprocess.run(["go", "list", "-find", "-f", "{{.Dir}}", package], cwd=self.module, env=GO, check=True,
+                                   stdout=subprocess.PIPE, text=True).stdout.strip())
+
+    def write_overlay(self, folder):
+        """Returns the option with which `go build` also sees the program's main package and variant.go in the folder `variant`."""
+        files = {self.module / "variant" / path.name: path for path in [*self.locate(self.package).glob("*.go"), MODULES / "variant.go"]}
+        (folder / "overlay.json").write_text(json.dumps({"Replace": {str(seen): str(path) for seen, path in files.items() if not seen.exists()}}))
+        return [f"-overlay={folder / 'overlay.json'}"]
 
     def changed(self, folder):
         """A copy of the module with the change in it, and how `go build` is told to take that one."""
@@ -143,15 +168,38 @@ class Peer:
         return str(self.path)
 
 
+class Crate(Peer):
+    """A program in Rust. It is built without optimisation, which is much faster and good enough for a test."""
+
+    def __init__(self, name):
+        self.name, (self.version, self.features) = name, CRATES[name]
+        self.folder = cache() / f"{name}-{self.version}"
+        self.path, self.stamp = self.folder / name, self.folder / "made-of"
+
+    def made_of(self):
+        return f"{self.version} {self.features}"
+
+    def compile(self, scratch, program):
+        if not shutil.which("cargo"):
+            raise NoCompiler(f"{self.name} {self.version}: there is no cargo")
+        subprocess.run(["nice", "cargo", "install", self.name, "--version", f"={self.version}", "--locked", "--debug", "--features",
+                        self.features, "--root", str(scratch)], env={**os.environ, "CARGO_PROFILE_DEV_DEBUG": "0"}, check=True)
+        (scratch / "bin" / self.name).rename(program)
+
+
+def find_peer(name):
+    return Crate(name) if name in CRATES else Peer(name)
+
+
 def names():
-    return sorted([path.parent.name for path in MODULES.glob("*/go.mod")] + list(CHANGED) + list(OWN))
+    return sorted([*(path.parent.name for path in MODULES.glob("*/go.mod")), *CHANGED, *OWN, *VARIANTS, *CRATES])
 
 
 def peer(name):
     """For tests: the path of a peer's program. Where it cannot be had, the test ends as skipped."""
     try:
-        return Peer(name).ready()
-    except NoGo as why:
+        return find_peer(name).ready()
+    except NoCompiler as why:
         print(f"skipped: {why}")
         sys.exit(SKIP)
 
@@ -165,9 +213,9 @@ def main():
     for name in words or names():
         began = time.monotonic()
         try:
-            path = Peer(name).ready()
+            path = find_peer(name).ready()
             print(f"{Path(path).parent.name}: {path} ({time.monotonic() - began:.0f} s)", flush=True)
-        except NoGo as why:
+        except NoCompiler as why:
             missing.append(str(why))
     print(*missing, sep="\n")
     sys.exit(SKIP if missing else 0)

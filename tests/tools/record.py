@@ -1,7 +1,8 @@
-"""Runs a command on a tree without changes, and records its result for tests/PROOF.md.
+"""Runs a command on a tree without changes, and records its result for tests/PROOF.md and node/guide/TESTED.md.
 
     python3 -m tests.tools.record sh tests/run.sh long
     python3 -m tests.tools.proof
+    python3 -m tests.tools.tested
 
 tests/data/results.json keeps the latest result of each command, with the commit and the processor, whether it has passed or not.
 """
@@ -18,7 +19,8 @@ from tests import SOURCE
 RESULTS = SOURCE / "tests/data/results.json"
 # The lines in which the tests say their figures.
 FIGURES = re.compile(r"\d+% tests passed.*|\d+ passed, \d+ failed, \d+ skipped|^\d+ stories(?=;)|^violated: .*|(?<=  )[a-z ]+: \d+ of \d+ rounds .*|"
-                     r"\d+ (?:passed|failed).*(?= in \d)|^\d[\d,]* (?:networks|histories)\b.*")
+                     r"\d+ (?:passed|failed).*(?= in \d)|^\d[\d,]* (?:networks|histories)\b.*|the alarm has named the signer after \d+ s")
+PASSED_TEST = re.compile(r"(?m)^(\S+) +passed +\d+ s")  # in the table of resume.py
 
 
 def ask_git(*words: str) -> str:
@@ -33,14 +35,15 @@ def name_processor() -> str:
 def main(command: list[str]) -> int:
     if ask_git("status", "--porcelain", "--", ".", f":!{RESULTS.relative_to(SOURCE)}"):
         sys.exit("commit your changes first, since a result is recorded with its commit")
-    commit, began, figures = ask_git("rev-parse", "--short=8", "HEAD"), time.monotonic(), list[str]()
+    commit, began, figures, passed = ask_git("rev-parse", "--short=8", "HEAD"), time.monotonic(), list[str](), list[str]()
     with subprocess.Popen(command, cwd=SOURCE, stdout=subprocess.PIPE, text=True, errors="replace") as process:
         for line in process.stdout or ():
             print(line, end="", flush=True)
             figures += FIGURES.findall(line)
+            passed += PASSED_TEST.findall(line)
     results = json.loads(RESULTS.read_text()) if RESULTS.exists() else {}
     results[shlex.join(command)] = {"commit": commit, "processor": name_processor(), "minutes": round((time.monotonic() - began) / 60),
-                                    "status": process.returncode, "figures": figures}
+                                    "status": process.returncode, "figures": figures, **({"passed": passed} if passed else {})}
     RESULTS.write_text(json.dumps(results, indent=1, sort_keys=True) + "\n")
     return process.returncode
 

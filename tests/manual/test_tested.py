@@ -1,0 +1,51 @@
+"""The page "Tested with" claims only the runs that are recorded."""
+import json
+
+import pytest
+
+from tests.tools import tested
+from tests.tools.record import PASSED_TEST, RESULTS
+from tests.tools.resume import FAILED, PASSED, SKIPPED, Result, Suite
+
+GAIAD = "python3 -m tests.real.scenario gaiad"
+SPARE = "python3 -m pytest tests/real/test_spare.py"
+
+
+def make_result(status: int = 0, figures: tuple[str, ...] = (), **more: list[str]) -> dict[str, object]:
+    return {"commit": "12345678", "status": status, "figures": figures, **more}
+
+
+def test_the_page_matches_the_results() -> None:
+    assert tested.PAGE.read_text() == tested.format_page(json.loads(RESULTS.read_text())), "run python3 -m tests.tools.tested"
+
+
+def test_each_row_names_tests_that_exist() -> None:
+    rows = [*tested.CHAINS, *tested.SIGNERS, *tested.DRIVERS, *(row for rows in tested.OTHER_VERSIONS.values() for row in rows)]
+    assert {name for row in rows for name in row.tests} <= set(tested.list_commands())
+    assert all(row.otherwise != tested.RUN for row in rows)
+
+
+@pytest.mark.parametrize(("command", "result", "passed"), [
+    (GAIAD, make_result(), ["real_scenario_gaiad"]),
+    (GAIAD, make_result(1), []),
+    (GAIAD, make_result(77), []),
+    (f"{GAIAD} --steps check", make_result(), []),
+    (f"{GAIAD}-tmkms", make_result(), ["real_scenario_gaiad_tmkms"]),
+    (SPARE, make_result(figures=("6 passed",)), ["real_spare"]),
+    (SPARE, make_result(figures=("1 passed, 5 deselected",)), []),
+    (SPARE, make_result(), []),
+    ("sh tests/run.sh real", make_result(1, passed=["real_dcl"]), ["real_dcl"]),
+])
+def test_only_a_whole_pass_counts(command: str, result: dict[str, object], passed: list[str]) -> None:
+    assert list(tested.find_passes({command: result})) == passed
+
+
+def test_a_pass_reaches_the_chain_and_its_versions() -> None:
+    def list_run(results: tested.Results) -> set[str]:
+        return {line.split("|")[1] for line in tested.format_page(results).splitlines() if f"|{tested.RUN}|" in line}
+    assert list_run({GAIAD: make_result()}) - list_run({}) == {"Cosmos Hub: gaiad 25.1.1", "0.53.3", "0.38.19", "the key file of the node", "`process`"}
+
+
+def test_passes_are_read_from_the_table_of_a_suite() -> None:
+    table = Suite([], RESULTS, "").format_table([Result("", f"real_{outcome}", outcome, 5, "") for outcome in (PASSED, FAILED, SKIPPED)])
+    assert PASSED_TEST.findall(table) == ["real_passed"]
