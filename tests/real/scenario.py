@@ -31,6 +31,7 @@ from tests.real.scenario_operator import BEGAN, Operator, say
 from tests.support.net import need_stagger
 
 SIGNER_AWAY_S, ALARM_S = 100, 90
+NO_SIGNER = "no connection to its remote signer"
 AHEAD = 45  # blocks to an upgrade's height; the agent looks for a plan every 30 s
 JAIL_WINDOW, JAIL_S = 30, 10
 
@@ -112,7 +113,7 @@ class Scenario:
             wait_until(lambda: not self.net.answers(OURS), "the node stops in its turn", 0.1)
             self.signer.stop()
             end = time.monotonic() + SIGNER_AWAY_S
-            self.operator.wait_concern("signer")
+            self.operator.obey(NO_SIGNER)
             self.operator.wait_status(lambda status: time.monotonic() > end or status["gave_up"], "the signer's absence is over")
             assert "can't get pubkey" in self.operator.read_node_log()
             self.signer.start()
@@ -156,11 +157,10 @@ class Scenario:
         before = self.read_version()
         self.signer.stop()
         began = time.monotonic()
-        self.operator.wait_status(lambda status: any(one["level"] == "critical" and "signer" in one["text"] for one in status["concerns"][:1]),
-                                  "the alarm names the signer")
+        assert self.operator.wait_concern(NO_SIGNER)["level"] == "critical"
         say(f"the alarm has named the signer after {time.monotonic() - began:.0f} s")
         assert time.monotonic() - began <= ALARM_S
-        self.operator.type("stagger status", statuses=(0, 1, 2, 3))
+        self.operator.obey(NO_SIGNER)
         self.signer.start()
         self.expect_working(before)
 
@@ -176,7 +176,7 @@ class Scenario:
     def jail(self) -> None:
         """During a maintenance, the chain votes for so short a window that it jails the validator."""
         net = self.net
-        self.operator.type("stagger pause --force --wait")
+        self.operator.type("stagger pause --force --reason 'a long repair' --wait")
         strict = {"signed_blocks_window": str(JAIL_WINDOW), "min_signed_per_window": "0.5", "downtime_jail_duration": f"{JAIL_S}s"}
         net.pass_proposal({"@type": "/cosmos.slashing.v1beta1.MsgUpdateParams", "params": SLASHING | strict})
         wait_until(lambda: not net.is_in_set(), "the chain jails the validator")
