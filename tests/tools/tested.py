@@ -44,22 +44,22 @@ CHAINS = (
     Row("Celestia", READ, note="Its signalled upgrade is tested with recorded answers and a simulated node."),
     Row("Sei", READ, note="It is tested with recorded answers and a simulated node."),
     Row("Osmosis, dYdX, Injective, and any other Cosmos SDK chain", NOT_TRIED),
-    Row("Union, Berachain, Namada", BROKEN, note="The agent cannot follow their blocks."),
+    Row("Union, Berachain, Namada", BROKEN, note="By their source, the agent cannot follow them. `stagger setup` then refuses, and gives the reason."),
 )
 OTHER_VERSIONS = {
     SDK: (Row("0.55 or later", NOT_TRIED),),
     COMETBFT: (Row("0.40.0", READ), Row("1.0.1", READ, ("real_cometbft",), "The test has no application, and checks only that its blocks are read.")),
 }
 SIGNERS = (
-    Row("the key file of the node", NOT_TRIED, SCENARIOS),
+    Row("the key file of the node", NOT_TRIED, (*SCENARIOS, "real_spare")),
     Row("tmkms 0.15.0, with `softsign`", NOT_TRIED, ("real_scenario_gaiad_tmkms",), "It is also away for 100 seconds during a patch, and is lost later."),
     Row("tmkms with a YubiHSM or a Ledger", NOT_TRIED),
     Row("Horcrux", NOT_TRIED, note="[COSMOS.md](COSMOS.md#horcrux-and-similar-signers) has the settings that are meant for it."),
 )
 DRIVERS = (
-    Row("`process`", NOT_TRIED, SCENARIOS),
+    Row("`process`", NOT_TRIED, (*SCENARIOS, "real_spare")),
     Row("`systemd`", READ, ("real_height_drivers", "host_lifecycle_unit"), host="a unit"),
-    Row("`docker`, with Docker Engine and Compose", READ, ("real_height_drivers", "real_rollback"), host="KIRA's Compose stack"),
+    Row("`docker`, with Docker Engine and Compose", READ, ("real_compose", "real_height_drivers", "real_rollback"), host="KIRA's Compose stack"),
     Row("`docker`, with podman", READ, ("host_lifecycle_container",), host="a container of podman"),
     Row("`command`", NOT_TRIED, ("real_height_drivers",), "It is tested with simulated nodes."),
     Row("`none`", NOT_TRIED, note="It is tested with simulated nodes."),
