@@ -298,8 +298,8 @@ static const struct {
     [OPEN_TOO_HEAVY] =
         {"too-heavy",
          "without it and one more the chain would stop, so it gets no turn: use a quiet hour and "
-         "`stagger pause --force`; a few equally strong validators can all set charter.reserve = "
-         "0"},
+         "`stagger pause --force --reason TEXT`; a few equally strong validators can all set "
+         "charter.reserve = 0"},
     [OPEN_NEW_PACE] = {"new-pace",
                        "the chain's blocks have changed their pace: the next draw decides"},
     [OPEN_RESTED] = {"rested", "it was down in the last two hours: the next draw is for it too"},
