@@ -35,13 +35,29 @@ static bool contains_any(const char *text, const char *const *words)
     return false;
 }
 
+/* Returns the text after leading lines that are comments or Markdown fences, if JSON or nothing
+ * follows them. Otherwise returns all of it, since such a line can be a table's titles. */
+static const char *skip_lines_around_json(const char *text)
+{
+    const char *at = text;
+    while (*at == '#' || strncmp(at, "//", 2) == 0 || strncmp(at, "/*", 2) == 0 ||
+           strncmp(at, "```", 3) == 0 || strncmp(at, "~~~", 3) == 0) {
+        const char *comment_end = strncmp(at, "/*", 2) == 0 ? strstr(at, "*/") : NULL;
+        at = comment_end ? comment_end + 2 : at + strcspn(at, "\n");
+        at += strspn(at, " \t\n");
+    }
+    const char *first = *at == '[' ? at + 1 + strspn(at + 1, " \t\n") : at;
+    return !*at || *first == '{' ? at : text;
+}
+
 /* Returns the text after leading blanks, the byte order mark that some shells put before each page,
- * and the HTTP header that `curl -i` saves. */
+ * the HTTP header that `curl -i` saves, and comments or a fence around JSON. */
 static const char *skip_preamble(const char *text)
 {
     text += strspn(text, " \t\n\xEF\xBB\xBF");
     const char *head_end = strncmp(text, "HTTP/", 5) == 0 ? strstr(text, "\n\n") : NULL;
-    return head_end ? head_end + strspn(head_end, " \t\n\xEF\xBB\xBF") : text;
+    return skip_lines_around_json(head_end ? head_end + strspn(head_end, " \t\n\xEF\xBB\xBF")
+                                           : text);
 }
 
 /* Returns whether the start of a file looks like a list or table of validators. Everything else
@@ -143,16 +159,28 @@ static json_t *parse_json_documents(const char *text, size_t size, char error[IN
     return documents;
 }
 
-/* Removes the zero bytes that some exports leave in a text, since the rows after the first one would
- * be lost. Returns the new size. */
-static size_t remove_zero_bytes(char *text, size_t size)
+/* Removes single zero bytes, as in a name, and those that pad the end: all after one would be left
+ * out. Fails if several in a row stand before further text, where they can have replaced rows. */
+static bool remove_zero_bytes(char *text, size_t *size, char error[INPUT_ERROR_MAX])
 {
-    size_t used = 0;
-    for (size_t i = 0; i < size; i++)
-        if (text[i] != '\0')
-            text[used++] = text[i];
-    text[used] = '\0';
-    return used;
+    size_t kept = 0, zeros = 0, line = 1;
+    for (size_t i = 0; i < *size; i++) {
+        if (text[i] && text[i] != '\n' && zeros > 1)
+            return input_fail(
+                error,
+                "line %zu: it has zero bytes (NUL) in place of text, so it is damaged; save it again",
+                line);
+        if (!text[i]) {
+            zeros++;
+            continue;
+        }
+        zeros = text[i] == '\n' && zeros > 1 ? zeros : 0;
+        line += text[i] == '\n' && zeros == 0;
+        text[kept++] = text[i];
+    }
+    text[kept] = '\0';
+    *size = kept;
+    return true;
 }
 
 /* Parses a list of validators in JSON, YAML or a table. It can modify the text. */
@@ -161,8 +189,6 @@ static bool parse_validator_list(char *text, size_t size, const struct file_job 
 {
     const char *first = skip_preamble(text);
     bool json = *first == '{' || *first == '[';
-    if (!json)
-        size = remove_zero_bytes(text, size);
     bool yaml = !json && (strstr(text, "\n  tokens:") || strstr(text, "voting_power:") ||
                           strstr(text, "val_key:"));
     struct validator_rows rows = {.count = 0};
@@ -231,7 +257,7 @@ static bool read_validator_list(const struct file_job *job, int descriptor, stru
     bool good = input_text(path, ROWS_FILE_MAX, false, &text, &size, why);
     if (good) {
         text = convert_to_utf8(text, &size);
-        good = parse_validator_list(text, size, job, why);
+        good = remove_zero_bytes(text, &size, why) && parse_validator_list(text, size, job, why);
         free(text);
     }
     return good || fault_set(fault, "%s: %s", text_brief(job->path).text, why);

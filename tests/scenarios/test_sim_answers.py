@@ -71,6 +71,14 @@ class Answers(unittest.TestCase):
         self.assertEqual(simulate_rows("--genesis", "p.json", "--chain", "kira")[0]["chain"], "kira")
         self.assertIn("a different kind of chain", run_simulator("--genesis", "s.json", "--chain", "kira").stderr)
 
+    def test_lists_with_a_fence_a_comment_or_a_zero_byte(self):
+        listed = json.dumps({"validators": [make_validator(i, 20 + i) for i in range(20)]}, indent=1)
+        table = "name,power\n" + "".join(f"v{i},{20 + i}\n" for i in range(20))
+        for plain, saved in ((listed, f"```json\n{listed}\n```\n"), (listed, f"// today\n/* by\nhand */\n{listed}\n# end\n"), (table, table.replace("v7", "v\x007"))):
+            expected, found = (simulate_rows("--genesis", write_file("set", text), "--upgrade", "switch")[0] for text in (plain, saved))
+            self.assertEqual(found | {"wall_s": 0}, expected | {"wall_s": 0})
+        self.assertIn("line 9: it has zero bytes", run_simulator("--genesis", write_file("set", table.replace("v7,27", "\0" * 5)), status=1).stderr)
+
     def test_options_of_kira_still_work_with_any_genesis(self):
         write_file("p.json", make_genesis_text([10, 11, 12] * 7, staking={}))
         for words in (("--min-validators", "14"), ("--upgrade", "fork")):
