@@ -179,6 +179,7 @@ add_library(stagger_node STATIC
     command/check_finding.c
     command/check_report.c
     command/check_running.c
+    command/checksum.c
     command/commands.c
     command/control.c
     command/dry_run.c

@@ -39,7 +39,7 @@ static json_t *answer(struct agent *agent, struct control_client *client,
         return agreed_take_plan(agent, request->target, (uint64_t)request->height,
                                 request->stays_down, request->check);
     case ASK_PREPARE:
-        return agent_begin_dry_run(agent, client, request);
+        return agent_order(agent, client, request);
     case ASK_SIGNING_STATE:
         return agent_choose_signing_state(agent, request->choice);
     default:
@@ -71,6 +71,8 @@ static void on_gone(void *owner, struct control_client *client)
             desk->waiters[i].client = NULL;
     if (desk->checking == client)
         desk->checking = NULL;
+    if (desk->next_client == client)
+        desk->next_client = NULL;
 }
 
 bool agent_control_start(struct agent *agent, struct fault *fault)

@@ -116,6 +116,9 @@ struct agent_desk {
     bool check_open;
     bool check_own; /* for the agent itself */
     struct agent_request reboot;
+    /* The request that waits for that check to end, since one of the two is a dry run. */
+    struct control_client *next_client; /* NULL: none */
+    struct agent_request next;
     struct wake *naming; /* while its binary is asked for its version */
     enum group_telling telling;
     struct backup_run *measuring; /* the room, for a dry run */
@@ -181,22 +184,28 @@ void agent_operator(struct agent *agent, struct control_client *client,
 /* Carries out or refuses each `unpause --wait` that no longer waits for quiet blocks. Call it each second. */
 void agent_resume_key_releases(struct agent *agent);
 
-/* Returns the answer. NULL: it is a reboot, whose target is looked at first; then the client is answered. Without one it is a part of the
+/* Returns the answer. NULL: it is a reboot or a dry run, whose target is looked at first; then the client is answered. Without one it is a part of the
  * agent that speaks for the operator, and what stands against the reboot goes to the log. */
 json_t *agent_order(struct agent *agent, struct control_client *client,
                     const struct agent_request *request);
 
 void agent_await_version_name(void *agent); /* for the timer desk->naming */
 
-/* Takes the place for the one request that is being checked. Returns a JSON refusal if it is taken. */
-json_t *agent_open_check(struct agent *agent, struct control_client *client,
-                         const struct agent_request *request);
+/* Takes the place for the one request that is being checked. If it is taken, returns false and sets
+ * *busy to a JSON refusal, or to NULL if the request is kept for agent_resume_check(). */
+bool agent_open_check(struct agent *agent, struct control_client *client,
+                      const struct agent_request *request, json_t **busy);
+/* Returns what a pause by force puts at risk beyond what a permit would, as a JSON array; or NULL. */
+json_t *agent_list_force_risks(const struct agent *agent);
+/* Goes on with the request that has waited for the end of a check, if there is one. */
+void agent_resume_check(struct agent *agent);
+/* Returns the answer to a reboot whose target has passed its check, if it is refused or covered by an
+ * earlier request; or NULL. A dry run changes nothing by it. */
+json_t *agent_judge_checked_reboot(struct agent *agent, const struct agent_request *request);
 /* Returns whether the request would install the version that ran before the one on trial. */
 bool agent_names_previous_version(const struct agent *agent, const struct agent_request *request);
 /* Returns whether it names that version while the turn still lasts, which is then cancelled. */
 bool agent_undoes_own_turn(const struct agent *agent, const struct agent_request *request);
-/* Returns the answer to a reboot that a rollback covers, or NULL. */
-json_t *agent_answer_if_covered(const struct agent *agent, const struct agent_request *request);
 
 /* --- undo.c --- */
 
@@ -211,9 +220,10 @@ json_t *undo_list_losses(const struct agent *agent, const struct agent_request *
 
 /* --- dry_run.c --- */
 
-/* Returns the answer, or NULL if it answers the client itself. */
+/* Continues a dry run where agent_order() would begin to act. Returns the answer, or NULL if it
+ * answers the client itself. */
 json_t *agent_begin_dry_run(struct agent *agent, struct control_client *client,
-                            const struct agent_request *typed);
+                            const struct agent_request *request);
 
 /* --- forget.c --- */
 

@@ -1,9 +1,11 @@
 /* Answers a request with what the agent would do for it, and changes nothing.
  *
- *     the refusals of the request itself --> the driver checks the version --> room for the backup --> the answer
+ *     the refusals of agent_order() --> the driver checks the version --> room for the backup --> the answer
  *
+ * A dry run takes the request's own way through operator.c, and leaves it where that would act.
  * The steps are the owner's (coord/preview.h), and their hooks and commands the runtime's. */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "coord/preview.h"
@@ -13,7 +15,9 @@
 #include "node/backup/backup_run.h"
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
+#include "node/home/cosmovisor.h"
 #include "node/runtime/describe.h"
+#include "node/runtime/hook_check.h"
 #include "node/status/concern.h"
 #include "node/upgrade/target.h"
 #include "node/upgrade/versions.h"
@@ -126,15 +130,21 @@ static void describe_trial(struct dry_run *run)
                     concern_format_duration(VERDICT_PERIOD_MS, time));
 }
 
+static struct coord_event make_command_event(const struct agent *agent,
+                                             const struct agent_request *request)
+{
+    return (struct coord_event){
+        .kind = EVENT_OPERATOR,
+        .now = agent_clock(agent),
+        .view = agent_view(agent),
+        .operator= {agent_request_command(request), agent_expected_ms(agent, request)} };
+}
+
 /* Returns whether the command has to wait for a turn. */
 static bool describe_command(struct dry_run *run)
 {
     const struct agent *agent = run->agent;
-    const struct coord_event event = {.kind = EVENT_OPERATOR,
-                                      .now = agent_clock(agent),
-                                      .view = agent_view(agent),
-                                      .operator= {agent_request_command(&run->request),
-                                                  agent_expected_ms(agent, &run->request)} };
+    const struct coord_event event = make_command_event(agent, &run->request);
     bool waits = preview_add_command(&run->preview, &agent->core, &event);
     describe_turn(run, waits);
     if (run->request.question == ASK_REBOOT && is_new_version(run))
@@ -211,18 +221,97 @@ static void describe_timed_upgrade(struct dry_run *run)
 
 /* --- the answer --- */
 
-/* Adds when the turn would come, or what keeps it from coming. */
-static void add_turn_estimate(const struct agent *agent, json_t *answer)
+/* Adds when the turn would come, or what keeps it from coming. That is what `stagger status` would
+ * show after the request, so it is asked of a copy of the agent whose core has taken the request. */
+static void add_turn_estimate(const struct dry_run *run, json_t *answer)
 {
-    struct validator_status status = status_compute(agent);
-    status.wanted = true;
-    status.why = status_find_blocker(agent, &status);
-    const struct agent_reason of_group = group_explain_no_stop(agent);
+    const struct coord_event event = make_command_event(run->agent, &run->request);
+    struct coord_effects effects;
+    struct agent *after = malloc(sizeof *after);
+    assert(after);
+    *after = *run->agent;
+    coord_step(&after->core, &event, &effects);
+    struct validator_status status = status_compute(after);
+    const struct agent_reason of_group = group_explain_no_stop(run->agent);
     if (!status.why.lasts && of_group.code) {
         status.why = of_group;
         status.why.lasts = true;
     }
-    json_object_update_new(answer, status_build_json(agent, &status));
+    status.sentence = status_compute(run->agent).sentence;
+    json_object_update_new(answer, status_build_json(after, &status));
+    free(after);
+}
+
+/* Returns what the request would cost, as a JSON array of sentences. `answer` has its estimate. */
+static json_t *list_losses(const struct dry_run *run, const json_t *answer)
+{
+    const struct agent *agent = run->agent;
+    const struct agent_request *request = &run->request;
+    if (request->restore || request->takes_way_back)
+        return undo_list_losses(agent, request);
+    if (request->now)
+        return restart_list_costs(agent);
+    bool is_forced_pause =
+        request->question == ASK_PAUSE && request->force && agent_is_ready(agent);
+    json_t *risks = is_forced_pause ? agent_list_force_risks(agent) : NULL;
+    json_t *losses = risks ? risks : json_array();
+    if (request->question != ASK_REBOOT || restart_takes_request(agent, request))
+        return losses;
+    const char *queued = status_compute(agent).target,
+               *backup = undo_get_backup_name(agent, request);
+    if (*backup)
+        json_array_append_new(
+            losses,
+            json_sprintf("the present data are lost to the node: %s replaces them", backup));
+    if (*queued && coord_between_turns(agent->core.memory.state) &&
+        strcmp(queued, request->target) != 0)
+        json_array_append_new(
+            losses,
+            json_sprintf("the request for %s, which waits for its turn, is dropped", queued));
+    if (agent_is_in_maintenance(agent))
+        json_array_append_new(losses, json_string("the maintenance ends"));
+    if (is_new_version(run) && !runtime_makes_backups(agent->runtime))
+        json_array_append_new(
+            losses,
+            json_string(
+                "no backup is made, so what the new version changes in the data cannot be undone"));
+    if (is_new_version(run) && settings_watches_only(agent->settings) &&
+        strcmp(in_text(json_object_get(answer, "why"), "code"), "window") == 0)
+        json_array_append_new(
+            losses,
+            json_string("an upgrade comes before the turn, and this request is dropped then"));
+    return losses;
+}
+
+/* Returns what only the work itself can show, as a JSON array of sentences. */
+static json_t *list_unchecked(const struct dry_run *run)
+{
+    json_t *list = json_array(), *step;
+    bool has_command = false;
+    size_t index;
+    json_array_foreach(run->steps, index, step) has_command |=
+        json_object_get(step, "command") != NULL;
+    if (has_command)
+        json_array_append_new(
+            list, json_string("whether your hooks and commands succeed: a dry run runs none"));
+    if (run->request.question != ASK_PAUSE)
+        json_array_append_new(
+            list, json_string("whether the node works afterwards: a dry run does not start it"));
+    return list;
+}
+
+/* Adds the names of the installed version and of the one that would replace it, as far as they are known,
+ * and what the node calls itself. */
+static void add_versions(const struct dry_run *run, json_t *answer)
+{
+    const struct runtime *runtime = run->agent->runtime;
+    const struct agent_request *request = &run->request;
+    const char *old = runtime_installed(runtime), *next = *request->target ? request->target : old;
+    if (!*request->target && (request->restore || request->takes_way_back))
+        next = *runtime_previous(runtime) ? runtime_previous(runtime) : "the previous version";
+    json_set(answer, "old_version", json_some(old));
+    json_set(answer, "new_version", json_some(next));
+    json_set(answer, "reported_version", json_some(sight_get_version(run->agent)));
 }
 
 static json_t *build_answer(const struct agent *agent, const struct agent_request *request)
@@ -245,15 +334,15 @@ static json_t *build_answer(const struct agent *agent, const struct agent_reques
     } else if (restart_takes_request(agent, request)) {
         preview_add_goal(&run.preview, CAUSE_RESTART, WANT_STOP);
         describe_preview(&run);
-        json_set(answer, "losses", request->now ? restart_list_costs(agent) : json_array());
     } else if (agent_needs_no_chain(agent, request)) {
         describe_switch(&run);
     } else if (describe_command(&run)) {
-        add_turn_estimate(agent, answer);
+        add_turn_estimate(&run, answer);
     }
     json_set(answer, "room", json_some(run.room));
-    if (run.request.restore || request->takes_way_back)
-        json_set(answer, "losses", undo_list_losses(agent, &run.request));
+    json_set(answer, "losses", list_losses(&run, answer));
+    json_set(answer, "unchecked", list_unchecked(&run));
+    add_versions(&run, answer);
     json_object_update_new(
         answer, json_pack("{s:b, s:b, s:I, s:s}", "backup", run.backs_up, "restore",
                           *undo_get_backup_name(agent, &run.request) != '\0', "expected_ms",
@@ -272,39 +361,25 @@ static void send_answer(struct agent *agent, json_t *answer)
         control_answer(client, answer);
     else
         json_decref(answer);
+    agent_resume_check(agent);
 }
 
-/* Returns the answer of a request that would be refused or change nothing, or NULL. */
-static json_t *find_early_answer(const struct agent *agent, const struct agent_request *request)
+/* The refusals of a reboot come first each time, since the agent can have moved on during a check. */
+static json_t *answer_request(struct agent *agent)
 {
-    if (request->question == ASK_PREPARE)
-        return NULL;
-    json_t *refusal =
-        agent_is_key_release(agent, request) ? agent_refuse_key_release(agent, request) : NULL;
-    if (!refusal)
-        refusal = agent_refusal(agent, request);
-    if (refusal || restart_takes_request(agent, request) || agent_needs_no_chain(agent, request))
-        return refusal;
-    enum coord_reason reason = agent_rehearse(agent, agent_request_command(request));
-    if (reason != REASON_NONE)
-        return json_refusal(COMMAND_REFUSED, coord_reason_code(reason), "%s",
-                            advise_on_core_reason(agent, reason).text);
-    return agent_answer_if_covered(agent, request);
+    const struct agent_request *request = &agent->desk->reboot;
+    json_t *early =
+        request->question == ASK_REBOOT ? agent_judge_checked_reboot(agent, request) : NULL;
+    return early ? early : build_answer(agent, request);
 }
 
-/* The refusals come first each time, since the agent can have moved on during a check. */
-static json_t *answer_request(const struct agent *agent)
-{
-    json_t *early = find_early_answer(agent, &agent->desk->reboot);
-    return early ? early : build_answer(agent, &agent->desk->reboot);
-}
-
+/* The driver's check has looked for room already, unless the binary is yet to come. */
 static void on_room_measured(void *owner, bool ok, const char *text)
 {
     struct agent *agent = owner;
     const struct agent_request *request = &agent->desk->reboot;
-    bool is_refused = !ok && request->question == ASK_REBOOT &&
-                      !runtime_is_installed(agent->runtime, request->target);
+    bool is_refused =
+        !ok && request->brings_file && !runtime_is_installed(agent->runtime, request->target);
     json_t *answer = is_refused ? json_refusal(COMMAND_REFUSED, "target", RUNTIME_NO_BACKUP, text)
                                 : answer_request(agent);
     json_set(answer, "room", json_text(text));
@@ -328,37 +403,42 @@ static void measure_room_and_answer(struct agent *agent)
 
 static void on_version_checked(void *owner, bool ok, const char *text)
 {
-    struct agent *agent = owner;
-    const struct agent_request *request = &agent->desk->reboot;
-    struct fault fault;
-    if (!ok)
-        send_answer(agent, json_refusal(COMMAND_REFUSED, "target", "%s", text));
-    else if (*request->target && !request->force && !request->brings_file &&
-             !target_check_fits(agent, request->target, &fault))
-        send_answer(agent, json_refusal(COMMAND_REFUSED, "past", "%s", fault.text));
+    if (ok)
+        measure_room_and_answer(owner);
     else
-        measure_room_and_answer(agent);
+        send_answer(owner, json_refusal(COMMAND_REFUSED, "target", "%s", text));
+}
+
+/* Makes the checks of runtime_check() that need no binary, for a driver that keeps them in the tree. */
+static void check_without_binary(struct agent *agent)
+{
+    struct cosmovisor tree;
+    struct fault fault = {.text = ""};
+    bool ok = hook_check_all_commands(agent->settings, &fault) &&
+              cosmovisor_find(&tree, agent->settings, &fault) && cosmovisor_is_ours(&tree, &fault);
+    on_version_checked(agent, ok, fault.text);
 }
 
 json_t *agent_begin_dry_run(struct agent *agent, struct control_client *client,
-                            const struct agent_request *typed)
+                            const struct agent_request *request)
 {
-    struct agent_request request = *typed;
+    char text[FAULT_MAX];
+    json_t *busy;
     if (!agent->runtime)
         return json_refusal(COMMAND_NO_NETWORK, "not-ready",
                             "the agent is still starting; try again");
-    if (agent_hears_commands(agent) && agent_cancels_version(agent, typed))
-        request = agent_make_return(agent, typed);
-    json_t *early = find_early_answer(agent, &request);
-    if (!early)
-        early = agent_open_check(agent, client, &request);
-    if (early)
-        return early;
-    bool is_binary_to_come = request.brings_file && runtime_traits(agent->runtime)->keeps_tree;
-    if (request.question == ASK_REBOOT && !restart_takes_request(agent, &request) &&
-        !is_binary_to_come)
-        runtime_check(agent->runtime, request.target, request.restore, on_version_checked);
-    else
+    if (request->question != ASK_PREPARE &&
+        (request->question != ASK_REBOOT || restart_takes_request(agent, request)))
+        return build_answer(agent, request);
+    if (request->brings_file && target_is_file_blocked(agent, request->target, text, sizeof text))
+        return json_refusal(COMMAND_REFUSED, "scheduled", "%s", text);
+    if (!agent_open_check(agent, client, request, &busy))
+        return busy;
+    if (request->question == ASK_PREPARE)
         measure_room_and_answer(agent);
+    else if (request->brings_file && runtime_traits(agent->runtime)->keeps_tree)
+        check_without_binary(agent);
+    else
+        runtime_check(agent->runtime, request->target, request->restore, on_version_checked);
     return NULL;
 }

@@ -85,8 +85,7 @@ static const char *note_of(const struct agent *agent, const struct agent_request
     return text;
 }
 
-/* What a pause by force puts at risk; NULL: nothing beyond what a permit would. */
-static json_t *risks_json(const struct agent *agent)
+json_t *agent_list_force_risks(const struct agent *agent)
 {
     if (settings_watches_only(agent->settings) || agent_is_follower(agent)) {
         const struct agent_permit permit = permit_decide(agent, permit_get_requested_ms(agent));
@@ -116,6 +115,12 @@ static json_t *risks_json(const struct agent *agent)
     return vote || room ? json_pack("[s*, o*]", vote, room) : NULL;
 }
 
+static json_t *refuse_for_core(const struct agent *agent, enum coord_reason reason)
+{
+    return json_refusal(COMMAND_REFUSED, coord_reason_code(reason), "%s",
+                        advise_on_core_reason(agent, reason).text);
+}
+
 /* To the core; returns its answer. */
 static json_t *obey(struct agent *agent, const struct agent_request *request,
                     enum coord_reason refusal)
@@ -124,7 +129,7 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
     uint64_t before = agent->log.line_count;
     bool reasoned = request->question == ASK_PAUSE || request->question == ASK_REBOOT;
     bool obeyed = refusal == REASON_NONE, forced = command == COMMAND_FORCE;
-    json_t *risks = forced && agent_is_ready(agent) ? risks_json(agent) : NULL;
+    json_t *risks = forced && agent_is_ready(agent) ? agent_list_force_risks(agent) : NULL;
     char note[FAULT_MAX];
     if (obeyed && reasoned) {
         keep_reason(agent, request->reason);
@@ -139,8 +144,7 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
     const struct validator_status stand = status_compute(agent);
     json_t *object = obeyed
                          ? json_pack("{s:b, s:s*}", "ok", 1, "note", note_of(agent, request, note))
-                         : json_refusal(COMMAND_REFUSED, coord_reason_code(refusal), "%s",
-                                        advise_on_core_reason(agent, refusal).text);
+                         : refuse_for_core(agent, refusal);
     json_object_update_new(object, status_build_json(agent, &stand));
     json_object_update_new(
         object,
@@ -155,7 +159,7 @@ static void answer(struct agent *agent, struct control_client *client,
 {
     bool restarts =
         request->question != ASK_PAUSE && !*request->target && owner_is_restarting(&agent->owner);
-    if (!request->wait || !in_bool(object, "ok")) {
+    if (!request->wait || request->dry_run || !in_bool(object, "ok")) {
         control_answer(client, object);
         return;
     }
@@ -211,7 +215,8 @@ bool agent_undoes_own_turn(const struct agent *agent, const struct agent_request
            is_previous_version(agent, request->target);
 }
 
-json_t *agent_answer_if_covered(const struct agent *agent, const struct agent_request *request)
+/* Returns the answer to a reboot that a rollback covers, or NULL. */
+static json_t *answer_if_covered(const struct agent *agent, const struct agent_request *request)
 {
     if (request->question != ASK_REBOOT)
         return NULL;
@@ -239,12 +244,48 @@ static json_t *aim_instead(struct agent *agent, const struct agent_request *requ
                : json_refusal(COMMAND_REFUSED, "target", "%s", fault.text);
 }
 
+static json_t *refuse_unfit_target(const struct agent *agent, const struct agent_request *request)
+{
+    struct fault fault;
+    bool is_judged = *request->target && !request->force && !request->brings_file;
+    return is_judged && !target_check_fits(agent, request->target, &fault)
+               ? json_refusal(COMMAND_REFUSED, "past", "%s", fault.text)
+               : NULL;
+}
+
+/* Returns the answer to a reboot that gets no turn of its own, because it is refused or covered; or NULL. */
+static json_t *answer_without_turn(struct agent *agent, const struct agent_request *request)
+{
+    if (!agent_hears_commands(agent))
+        return json_refusal(COMMAND_REFUSED, "not-ready",
+                            "the agent has lost the connection to the chain; try again");
+    enum coord_reason refusal = agent_rehearse(agent, COMMAND_REBOOT);
+    if (refusal != REASON_NONE)
+        return request->dry_run ? refuse_for_core(agent, refusal) : obey(agent, request, refusal);
+    json_t *late = agent_refusal(agent, request); /* a maintenance might have begun since */
+    return late ? late : answer_if_covered(agent, request);
+}
+
+json_t *agent_judge_checked_reboot(struct agent *agent, const struct agent_request *request)
+{
+    const char *target = request->target;
+    json_t *early = refuse_unfit_target(agent, request);
+    if (early || (*target && (target_is_awaited(agent) || target_can_install(agent, target))))
+        return early;
+    early = answer_without_turn(agent, request);
+    if (early || !request->dry_run || !agent_undoes_own_turn(agent, request))
+        return early; /* aim_instead() has the core answer the real request */
+    enum coord_reason refusal = agent_rehearse(agent, COMMAND_CANCEL);
+    return refusal != REASON_NONE ? refuse_for_core(agent, refusal) : NULL;
+}
+
 /* The turn installs it, unless something stands against that by now. */
 static json_t *aim_reboot(struct agent *agent, const struct agent_request *request)
 {
     struct fault fault;
-    if (*request->target && !request->force && !target_check_fits(agent, request->target, &fault))
-        return json_refusal(COMMAND_REFUSED, "past", "%s", fault.text);
+    json_t *early = agent_judge_checked_reboot(agent, request);
+    if (early)
+        return early;
     if (*request->target && target_is_awaited(agent))
         return target_request(agent, request->target, &fault)
                    ? json_pack("{s:b, s:s}", "ok", 1, "note",
@@ -255,17 +296,11 @@ static json_t *aim_reboot(struct agent *agent, const struct agent_request *reque
         return json_pack("{s:b, s:s}", "ok", 1, "note",
                          "the node has stopped for this: the new version is installed now, and "
                          "starts when halt-height is removed from its settings");
-    if (!agent_hears_commands(agent))
-        return json_refusal(COMMAND_REFUSED, "not-ready",
-                            "the agent has lost the connection to the chain; try again");
-    enum coord_reason refusal = agent_rehearse(agent, COMMAND_REBOOT);
-    if (refusal != REASON_NONE)
-        return obey(agent, request, refusal);
-    json_t *late = agent_refusal(agent, request); /* a maintenance might have begun since */
-    if (!late)
-        late = agent_answer_if_covered(agent, request);
-    if (late)
-        return late;
+    if (target_can_install(agent,
+                           request->target)) /* it has failed, so a turn is needed after all */
+        early = answer_without_turn(agent, request);
+    if (early)
+        return early;
     if (agent->node.facts.trial)
         return aim_instead(agent, request);
     return runtime_aim(agent->runtime, request->target, &fault)
@@ -305,7 +340,7 @@ static uint64_t accept_reboot(struct agent *agent, const struct agent_request *r
     return id;
 }
 
-static void end_check(struct agent *agent, bool ok, const char *text)
+static void answer_check(struct agent *agent, bool ok, const char *text)
 {
     struct agent_desk *desk = agent->desk;
     struct control_client *client = desk->checking;
@@ -333,18 +368,42 @@ static void end_check(struct agent *agent, bool ok, const char *text)
         answer(agent, client, &desk->reboot, object);
 }
 
-json_t *agent_open_check(struct agent *agent, struct control_client *client,
-                         const struct agent_request *request)
+static void end_check(struct agent *agent, bool ok, const char *text)
+{
+    answer_check(agent, ok, text);
+    agent_resume_check(agent);
+}
+
+bool agent_open_check(struct agent *agent, struct control_client *client,
+                      const struct agent_request *request, json_t **busy)
 {
     struct agent_desk *desk = agent->desk;
-    if (desk->check_open)
-        return json_refusal(COMMAND_REFUSED, "busy",
-                            "the target of a different restart is being checked; try again");
-    desk->check_open = true;
-    desk->check_own = client == NULL;
-    desk->checking = client;
-    desk->reboot = *request;
-    return NULL;
+    *busy = NULL;
+    if (!desk->check_open) {
+        desk->check_open = true;
+        desk->check_own = client == NULL;
+        desk->checking = client;
+        desk->reboot = *request;
+        return true;
+    }
+    if (client && !desk->next_client && (request->dry_run || desk->reboot.dry_run)) {
+        desk->next_client = client;
+        desk->next = *request;
+    } else {
+        *busy = json_refusal(COMMAND_REFUSED, "busy",
+                             "the target of a different restart is being checked; try again");
+    }
+    return false;
+}
+
+void agent_resume_check(struct agent *agent)
+{
+    struct control_client *client = agent->desk->next_client;
+    const struct agent_request request = agent->desk->next;
+    agent->desk->next_client = NULL;
+    json_t *object = client ? agent_order(agent, client, &request) : NULL;
+    if (object)
+        answer(agent, client, &request, object);
 }
 
 /* Ends the check once the group knows what the target calls itself, or has waited long enough for that. */
@@ -373,8 +432,8 @@ static void on_checked(void *owner, bool ok, const char *text)
 static json_t *check_reboot(struct agent *agent, struct control_client *client,
                             const struct agent_request *request)
 {
-    json_t *busy = agent_open_check(agent, client, request);
-    if (busy)
+    json_t *busy;
+    if (!agent_open_check(agent, client, request, &busy))
         return busy;
     guard_forget_version_name(agent);
     runtime_check(agent->runtime, request->target, request->restore, on_checked);
@@ -397,11 +456,14 @@ static json_t *restart_at_once(struct agent *agent, const struct agent_request *
 json_t *agent_order(struct agent *agent, struct control_client *client,
                     const struct agent_request *request)
 {
+    if (request->question == ASK_PREPARE)
+        return agent_begin_dry_run(agent, client, request);
     json_t *object = agent_refusal(agent, request);
     if (object)
         return object;
     if (restart_takes_request(agent, request))
-        return restart_at_once(agent, request);
+        return request->dry_run ? agent_begin_dry_run(agent, client, request)
+                                : restart_at_once(agent, request);
     if (agent_cancels_version(agent, request)) {
         const struct agent_request back = agent_make_return(agent, request);
         return agent_order(agent, client, &back);
@@ -409,6 +471,9 @@ json_t *agent_order(struct agent *agent, struct control_client *client,
     enum coord_reason refusal = agent_needs_no_chain(agent, request)
                                     ? REASON_NONE
                                     : agent_rehearse(agent, agent_request_command(request));
+    if (request->dry_run)
+        return refusal == REASON_NONE ? agent_begin_dry_run(agent, client, request)
+                                      : refuse_for_core(agent, refusal);
     if (request->question == ASK_REBOOT && refusal == REASON_NONE)
         return check_reboot(agent, client, request);
     if (request->question == ASK_CANCEL && guard_has_open_failure(agent) &&
@@ -482,7 +547,7 @@ void agent_operator(struct agent *agent, struct control_client *client,
     json_t *object =
         request->question == ASK_ROLLBACK ? undo_resolve_request(agent, &resolved) : NULL;
     if (!object)
-        object = request->dry_run ? agent_begin_dry_run(agent, client, &resolved)
+        object = request->dry_run ? agent_order(agent, client, &resolved)
                                   : carry_out(agent, client, &resolved);
     if (object)
         answer(agent, client, &resolved, object);

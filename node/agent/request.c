@@ -189,6 +189,7 @@ static bool take_command(const json_t *object, struct agent_request *request, st
     for (size_t i = 0; i < sizeof questions / sizeof *questions; i++)
         if (strcmp(name, questions[i].name) == 0) {
             *request = (struct agent_request){.question = (enum agent_question)i,
+                                              .dry_run = i == ASK_PREPARE,
                                               .expected_ms = EXPECTED_UNSAID,
                                               .goal = questions[i].goal};
             return true;
@@ -226,7 +227,7 @@ bool agent_request_read(const json_t *object, struct agent_request *request, str
         return fault_set(fault, "choice: it is missing; expected restore or reset");
     if (request->now && (*request->target || request->end_maintenance))
         return fault_set(fault, "now: it installs nothing, and ends no maintenance");
-    if (request->question == ASK_PAUSE && !request->reason[0] && !request->dry_run)
+    if (request->question == ASK_PAUSE && !request->reason[0])
         return fault_set(fault, "reason: it is missing; say why you take the node down");
     return true;
 }

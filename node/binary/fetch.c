@@ -17,11 +17,13 @@
 #include "node/base/lock.h"
 #include "node/base/marked.h"
 #include "node/base/disk.h"
+#include "node/base/rights.h"
 #include "proto/base/encoding.h"
 
-#define DRAFT ".fetched.stagger" /* in HOME/cosmovisor, while it is being built */
 #define FROM_OPERATOR "by the operator"
 #define KEY_MAX 700
+#define BUSY "another `stagger upgrade prepare` is running here"
+#define LAST_PIECE ((uint64_t)1 << 20) /* more than one write of a download needs */
 
 struct install {
     const struct fetch *fetch;
@@ -232,6 +234,8 @@ enum fetch_listing fetch_recheck_list(const struct fetch *fetch, struct fault *f
                     cosmovisor_binary(fetch->tree, fetch->name, path, fault);
     if (is_found && is_newer_than_note(path, note))
         return FETCH_LISTED;
+    if (is_found && fetch->scratch)
+        return FETCH_WITHDRAWN;
     if (is_found && unlink(path) == 0) {
         (void)unlink(note); /* or the next binary in that folder would count as the plan's */
         return FETCH_WITHDRAWN;
@@ -248,13 +252,21 @@ static bool remove_draft(int tree, struct fault *fault)
     return marked_remove(tree, DRAFT, NULL, &(struct mark_owner){.data = ""}, fault);
 }
 
-/* Checks that the binary in the temporary folder is a script, or an ELF file for this machine. */
-static bool check_draft_binary(const struct cosmovisor *tree, struct fault *fault)
+/* Checks that the binary in the draft is a script, or an ELF file for this machine. One that is going
+ * to be tested also has to be whole. The fault leaves out the draft's path, which is gone afterwards. */
+static bool check_draft_binary(const struct fetch *fetch, struct fault *fault)
 {
     char path[COSMOVISOR_PATH_MAX];
-    snprintf(path, sizeof path, "%s/cosmovisor/" DRAFT "/" DRAFT_VERSION "/bin/%s", tree->home,
-             tree->name);
-    return binary_check_format(path, fault);
+    struct fault why;
+    snprintf(path, sizeof path, "%s%s/" DRAFT_VERSION "/bin/%s",
+             fetch->scratch ? fetch->scratch : fetch->tree->home,
+             fetch->scratch ? "" : "/cosmovisor/" DRAFT, fetch->tree->name);
+    if (!binary_check_format(path, &why)) {
+        const char *colon = strrchr(why.text, ':'), *cause = colon ? colon + 2 : why.text;
+        return fault_set(fault, "%s%s", strncmp(cause, "is ", 3) == 0 ? "it " : "", cause);
+    }
+    return !fetch->test || !binary_is_cut_short(path) ||
+           fault_set(fault, "it is cut short, as after an interrupted copy, and does not run here");
 }
 
 /* Builds the version from sources in the draft. */
@@ -266,13 +278,15 @@ static bool build_into_draft(const struct install *install, struct fault *fault)
     if (!fetch->build)
         return fault_set(fault, "%.200s: sources are not built here (upgrade.build)",
                          plan_info_redact_url(fetch->source.url).text);
+    if (fetch->scratch)
+        return true;
     snprintf(folder, sizeof folder, "%s/cosmovisor/" DRAFT "/" DRAFT_BUILD, fetch->tree->home);
     for (size_t i = 0; i < sizeof folders / sizeof *folders; i++)
         if (mkdirat(install->draft, folders[i], 0755) != 0)
             return disk_fault(folder, fault);
     int OPENED bin = disk_folder_at(install->draft, DRAFT_VERSION "/bin", fault);
     return bin >= 0 && sources_build(fetch, folder, bin, fault) &&
-           check_draft_binary(fetch->tree, fault) && write_plan_note(install, "", fault);
+           check_draft_binary(fetch, fault) && write_plan_note(install, "", fault);
 }
 
 /* Downloads, verifies and unpacks the version in the draft. */
@@ -289,31 +303,81 @@ static bool download_into_draft(const struct install *install, struct fault *fau
     return resolve_source(fetch, &source, &lists_none, fault) &&
            download_file(fetch, &source, FETCH_BYTES_MAX, fd, fault) &&
            ((unpack_version(fetch, install->draft, &source, fault) &&
-             check_draft_binary(fetch->tree, fault)) ||
+             check_draft_binary(fetch, fault)) ||
             fault_within(fault, plan_info_redact_url(source.url).text)) &&
            write_plan_note(install, format_listed_key(&source, listed), fault);
 }
 
-/* Builds or downloads the version in a temporary folder, and moves it into cosmovisor's tree. */
-static bool obtain_and_install(const struct install *install, struct fault *fault)
+static bool fill_draft(const struct install *install, struct fault *fault)
 {
-    const struct fetch *fetch = install->fetch;
-    return (fetch->source.version ? build_into_draft : download_into_draft)(install, fault) &&
-           install_version(fetch, install->tree, install->draft, install->folder, fault);
+    return (install->fetch->source.version ? build_into_draft : download_into_draft)(install,
+                                                                                     fault);
 }
 
-/* Reads the plan's list again, and says what has come of it unless all is as before. */
-static void recheck_list_aloud(const struct fetch *fetch)
+/* Has the caller test the draft's binary, if it would replace one (F7). */
+static bool test_replacement(const struct install *install, struct fault *fault)
+{
+    const struct fetch *fetch = install->fetch;
+    char path[COSMOVISOR_PATH_MAX];
+    if (!fetch->test || !cosmovisor_binary(fetch->tree, fetch->name, path, NULL))
+        return true;
+    snprintf(path, sizeof path, "%s/cosmovisor/" DRAFT "/" DRAFT_TESTED "/bin/%s",
+             fetch->tree->home, fetch->tree->name);
+    return install_link_for_test(fetch, install->draft, install->folder, fault) &&
+           fetch->test(fetch->owner, path, fault);
+}
+
+/* Reads the plan's list again, and says what has come of it unless all is as before. Returns whether
+ * the binary is withdrawn. */
+static bool recheck_list_aloud(const struct fetch *fetch)
 {
     struct fault why, line;
     enum fetch_listing listing = fetch_recheck_list(fetch, &why);
     if (listing == FETCH_WITHDRAWN)
-        fetch->say(FETCH_SAYS_WITHDRAWN);
-    if (listing != FETCH_LIST_UNREAD)
-        return;
-    (void)fault_set(&line, "whether the plan's list still has this binary is not known: %.300s",
-                    why.text);
-    fetch->say(line.text);
+        fetch->say(fetch->scratch ? FETCH_WOULD_WITHDRAW : FETCH_SAYS_WITHDRAWN);
+    if (listing == FETCH_LIST_UNREAD) {
+        (void)fault_set(&line, "whether the plan's list still has this binary is not known: %.300s",
+                        why.text);
+        fetch->say(line.text);
+    }
+    return listing == FETCH_WITHDRAWN;
+}
+
+/* --- a dry run --- */
+
+/* Checks that the draft could be made in cosmovisor's folder `root`. Root would first give that folder
+ * to the home's owner, so only a read-only disk stops it. */
+static bool check_tree_is_free(const char *root, struct fault *fault)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    if (!disk_allows(root, W_OK | X_OK) && (errno == EROFS || rights_find_caller() != 0))
+        return disk_fault(root, fault);
+    snprintf(path, sizeof path, "%.4000s/" LOCK_FILE_NAME, root);
+    int OPENED lock = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    return lock < 0 || !lock_is_held(lock) || fault_set(fault, BUSY);
+}
+
+/* Makes the draft in the scratch folder, and checks that the tree's disk has room for it. A scratch
+ * folder that is too small says nothing about the request. */
+static bool rehearse_install(struct install *install, const char *root, struct fault *fault)
+{
+    const struct fetch *fetch = install->fetch;
+    int OPENED draft = install->draft = disk_folder(fetch->scratch, fault);
+    if (draft < 0 || !check_tree_is_free(root, fault))
+        return false;
+    bool is_filled = fill_draft(install, fault);
+    if (!is_filled && disk_has_room(draft, LAST_PIECE, NULL))
+        return false;
+    uint64_t bytes = install_measure_draft(draft);
+    struct stat of_draft, of_tree;
+    bool is_same_disk = fstat(draft, &of_draft) == 0 && fstat(install->tree, &of_tree) == 0 &&
+                        of_draft.st_dev == of_tree.st_dev;
+    if (is_same_disk)
+        return is_filled;
+    if (!is_filled)
+        fetch->say("not checked: the file, as the temporary folder has no room for a copy; set "
+                   "TMPDIR to a larger one");
+    return disk_has_room(install->tree, bytes, fault) || fault_within(fault, root);
 }
 
 /* --- locking, and the entry point --- */
@@ -324,12 +388,35 @@ static bool lock_and_create_draft(struct install *install, const char *root, str
 {
     pid_t holder;
     if (!lock_take_folder(&install->lock, root, LOCK_EX, 0, &holder))
-        return fault_set(fault, "another `stagger upgrade prepare` is running here");
+        return fault_set(fault, BUSY);
     if (!remove_draft(install->tree, fault))
         return false;
     if (mkdirat(install->tree, DRAFT, 0755) == 0)
         install->draft = openat(install->tree, DRAFT, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     return install->draft >= 0 || disk_fault(DRAFT, fault);
+}
+
+/* Makes the draft in cosmovisor's folder `root`, and moves it into its place. */
+static bool obtain_and_install(struct install *install, const char *root, struct fault *fault)
+{
+    struct fault ignored;
+    bool good =
+        lock_and_create_draft(install, root, fault) && fill_draft(install, fault) &&
+        test_replacement(install, fault) &&
+        install_version(install->fetch, install->tree, install->draft, install->folder, fault);
+    if (install->draft >= 0) {
+        disk_close(&install->draft);
+        (void)!remove_draft(install->tree, &ignored);
+    }
+    lock_release_folder(&install->lock);
+    return good;
+}
+
+bool fetch_keeps_binary(const struct fetch *fetch)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    return !fetch->replace_existing && cosmovisor_binary(fetch->tree, fetch->name, path, NULL) &&
+           !fetch_is_binary_outdated(fetch);
 }
 
 bool fetch_install_binary(const struct fetch *fetch, char path[COSMOVISOR_PATH_MAX],
@@ -339,11 +426,11 @@ bool fetch_install_binary(const struct fetch *fetch, char path[COSMOVISOR_PATH_M
     struct install install = {fetch, -1,
                               -1,    fetch->replace_existing || fetch_is_binary_outdated(fetch),
                               "",    FOLDER_LOCK_NONE};
-    struct fault missing, ignored;
+    struct fault missing;
     bool named = cosmovisor_folder(fetch->tree, fetch->name, install.folder);
     *path = '\0';
     if (!install.replace)
-        recheck_list_aloud(fetch);
+        install.replace = recheck_list_aloud(fetch);
     if (cosmovisor_binary(fetch->tree, fetch->name, path, &missing) && !install.replace)
         return true;
     if (!named || (access(path, F_OK) == 0 && !install.replace))
@@ -360,12 +447,6 @@ bool fetch_install_binary(const struct fetch *fetch, char path[COSMOVISOR_PATH_M
                          fetch->name);
     snprintf(root, sizeof root, "%s/cosmovisor", fetch->tree->home);
     int OPENED tree = install.tree = disk_folder(root, fault);
-    bool good = tree >= 0 && lock_and_create_draft(&install, root, fault) &&
-                obtain_and_install(&install, fault);
-    if (install.draft >= 0) {
-        disk_close(&install.draft);
-        (void)!remove_draft(tree, &ignored);
-    }
-    lock_release_folder(&install.lock);
-    return good;
+    return tree >= 0 && install_check_place(tree, install.folder, fault) &&
+           (fetch->scratch ? rehearse_install : obtain_and_install)(&install, root, fault);
 }

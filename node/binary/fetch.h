@@ -21,6 +21,9 @@
  *      came with a replaced binary goes with it, unless the operator replaces the binary alone.
  *   F6 A plan can point to a list of binaries or checksums, which its makers can change. The note
  *      also has what that list said, and a binary that it has withdrawn since is removed.
+ *   F7 A binary that fails the caller's test replaces none that is there.
+ *   F8 A dry run makes the same draft in a temporary folder, and changes nothing in the tree. It
+ *      builds no sources, since that runs programs.
  */
 #ifndef STAGGER_NODE_BINARY_FETCH_H
 #define STAGGER_NODE_BINARY_FETCH_H
@@ -48,6 +51,10 @@ struct fetch {
     bool must_have_checksum;
     bool is_operators_choice;      /* the file or its checksum, so md5 and sha1 are enough */
     void (*say)(const char *line); /* reports progress */
+    /* Tests a binary before it replaces one (F7); NULL: it is not going to be run here. */
+    bool (*test)(void *owner, const char *path, struct fault *fault);
+    void *owner;
+    const char *scratch; /* an empty folder, which makes this a dry run (F8); or NULL */
 };
 
 /* Returns whether the installed binary was downloaded for a plan of the same name that specified
@@ -65,6 +72,9 @@ bool fetch_has_changeable_list(const struct fetch *fetch);
 #define FETCH_SAYS_WITHDRAWN                                                                       \
     "the plan's list has withdrawn the binary that was downloaded, so it is removed"
 
+#define FETCH_WOULD_WITHDRAW                                                                       \
+    "the plan's list has withdrawn the binary that was downloaded, so it would be removed"
+
 enum fetch_listing { FETCH_LISTED, FETCH_WITHDRAWN, FETCH_LIST_UNREAD };
 
 /* Reads such a list again, and removes the binary if it is withdrawn. The fault says why the list is
@@ -74,6 +84,9 @@ enum fetch_listing fetch_recheck_list(const struct fetch *fetch, struct fault *f
 /* Checks out the source's version into FOLDER/sources, and verifies that it is the expected
  * commit. `folder` is the absolute path of a new, empty folder. */
 MUST_CHECK bool fetch_sources(const struct fetch *fetch, const char *folder, struct fault *fault);
+
+/* Returns whether fetch_install_binary() would keep the installed binary, unless it is withdrawn. */
+bool fetch_keeps_binary(const struct fetch *fetch);
 
 /* Downloads or builds the binary and installs it; `path` receives its path. An existing one stays,
  * unless fetch->replace_existing is set, it was downloaded for a different plan of the same name

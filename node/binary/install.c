@@ -246,6 +246,68 @@ static void report_set_aside(const struct installing *installing)
     }
 }
 
+/* --- before anything is replaced --- */
+
+bool install_check_place(int tree, const char *folder, struct fault *fault)
+{
+    struct stat about;
+    if (fstatat(tree, folder, &about, AT_SYMLINK_NOFOLLOW) != 0)
+        return errno != ENOTDIR || disk_fault(folder, fault);
+    return S_ISDIR(about.st_mode) || fault_set(fault, "%.200s: it is a link or a file", folder);
+}
+
+/* Links everything in the open folder `from` into `to`, unless its name is taken there. What cannot
+ * get a hard link gets a symbolic one to `path`, which is where `from` lies. */
+static void link_missing_files(int from, const char *path, int to)
+{
+    char below[COSMOVISOR_PATH_MAX];
+    DIR *LISTED folder = fdopendir(open_real_folder(from, "."));
+    for (const char *name; (name = disk_next(folder)) != NULL;) {
+        join_path(path, name, below);
+        int OPENED source = open_real_folder(from, name);
+        if (source >= 0)
+            (void)mkdirat(to, name, 0755);
+        else if (linkat(from, name, to, name, 0) != 0)
+            (void)!symlinkat(below, to, name);
+        int OPENED target = source >= 0 ? open_real_folder(to, name) : -1;
+        if (target >= 0)
+            link_missing_files(source, below, target);
+    }
+}
+
+bool install_link_for_test(const struct fetch *fetch, int draft, const char *folder,
+                           struct fault *fault)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    if (!unpack_create_parents(draft, DRAFT_TESTED "/", fault))
+        return false;
+    int OPENED tested = disk_folder_at(draft, DRAFT_TESTED, fault);
+    int OPENED version = disk_folder_at(draft, DRAFT_VERSION, fault);
+    if (tested < 0 || version < 0)
+        return false;
+    snprintf(path, sizeof path, "%s/cosmovisor/" DRAFT "/" DRAFT_VERSION, fetch->tree->home);
+    link_missing_files(version, path, tested);
+    snprintf(path, sizeof path, "%s/cosmovisor/%s", fetch->tree->home, folder);
+    int OPENED old = open_real_folder(AT_FDCWD, path);
+    link_missing_files(old, path, tested);
+    return true;
+}
+
+uint64_t install_measure_draft(int draft)
+{
+    uint64_t bytes = 0;
+    struct stat about;
+    DIR *LISTED folder = fdopendir(open_real_folder(draft, "."));
+    for (const char *name; (name = disk_next(folder)) != NULL;) {
+        int OPENED below = open_real_folder(draft, name);
+        if (below >= 0)
+            bytes += install_measure_draft(below);
+        else if (fstatat(draft, name, &about, AT_SYMLINK_NOFOLLOW) == 0)
+            bytes += (uint64_t)about.st_size / (about.st_nlink > 1 ? about.st_nlink : 1);
+    }
+    return bytes;
+}
+
 /* --- the three ways --- */
 
 static bool exchange_folders(const struct installing *installing, int old, struct fault *fault)

@@ -13,10 +13,12 @@
 #include "node/binary/fetch.h"
 #include "node/binary/plan_info.h"
 
+#define DRAFT ".fetched.stagger" /* in HOME/cosmovisor, while it is being built */
 #define DRAFT_DOWNLOAD "download"
 #define DRAFT_UNPACKED "unpacked"
 #define DRAFT_BUILD "build"
 #define DRAFT_VERSION "version"
+#define DRAFT_TESTED "upgrades/new" /* version_env.h finds the libraries of such a folder */
 
 /* --- download.c: a fault names the URL without user and password --- */
 
@@ -75,6 +77,17 @@ MUST_CHECK bool sources_build(const struct fetch *fetch, const char *folder, int
 /* Creates one of these two files in DRAFT_VERSION. */
 MUST_CHECK bool install_write_note(int draft, const char *path, const char *text,
                                    struct fault *fault);
+
+/* Checks that the version's `folder` in the open tree is missing, or a real folder. */
+MUST_CHECK bool install_check_place(int tree, const char *folder, struct fault *fault);
+
+/* Makes DRAFT_TESTED of links to the files of DRAFT_VERSION, and to the other files of the version's
+ * present `folder`, since the binary can need libraries that stay there. */
+MUST_CHECK bool install_link_for_test(const struct fetch *fetch, int draft, const char *folder,
+                                      struct fault *fault);
+
+/* Returns the size of all files in the open draft. */
+uint64_t install_measure_draft(int draft);
 
 /* Makes DRAFT_VERSION the version's `folder` in the open tree. What it replaces is left in the
  * draft. */

@@ -23,6 +23,7 @@
 
 #define BIN "bin"
 #define LEFT_OUT_MAX 5 /* links that are named */
+#define LISTED_MAX 140 /* bytes of the names in a refusal */
 
 struct layout {
     const struct unpacked *unpacked;
@@ -139,6 +140,48 @@ static bool find_binary(struct layout *layout)
     return true;
 }
 
+/* Writes the names of the unpacked files as far as they fit, first those that have the binary's name
+ * in them. */
+static void list_entries(const struct layout *layout, char list[LISTED_MAX])
+{
+    const char *path;
+    json_t *unused;
+    size_t used = 0, left = json_object_size(layout->unpacked->entries);
+    snprintf(list, LISTED_MAX, "no file");
+    for (int pass = 0; pass < 2; pass++) {
+        json_object_foreach(layout->unpacked->entries, path, unused)
+        {
+            bool is_similar = strstr(launch_base_name(path), layout->program) != NULL;
+            if (is_similar != (pass == 0) || (used > 0 && used + strlen(path) > LISTED_MAX - 32))
+                continue;
+            used += (size_t)snprintf(list + used, LISTED_MAX - used, "%s%.100s", used ? ", " : "",
+                                     path);
+            left--;
+        }
+    }
+    if (left > 0)
+        snprintf(list + used, LISTED_MAX - used, " and %zu more", left);
+}
+
+/* Sets the fault to why find_binary() has failed, with what the archive does hold. Returns false. */
+static bool explain_missing_binary(struct layout *layout, struct fault *fault)
+{
+    char list[LISTED_MAX];
+    list_entries(layout, list);
+    if (choose_named_binary(layout))
+        return fault_set(fault,
+                         "it has files outside of %.60s, the folder of its binary, which would be "
+                         "lost: %s; unpack it, and pass the binary",
+                         layout->root, list);
+    if (*layout->binary)
+        return fault_set(fault,
+                         "it holds more than one %.64s: %s; unpack it, and pass the right one",
+                         layout->program, list);
+    return fault_set(
+        fault, "it holds neither " BIN "/%.64s nor %.64s, but %s; unpack it, and pass the binary",
+        layout->program, layout->program, list);
+}
+
 /* --- links --- */
 
 /* Creates the folders of the archive's symbolic links or, with `is_second_pass`, the links. A file
@@ -251,8 +294,7 @@ bool layout_make_version(const struct fetch *fetch, int draft, const struct unpa
     struct layout layout = {.unpacked = unpacked, .program = fetch->tree->name};
     char root[UNPACK_PATH_MAX + sizeof DRAFT_UNPACKED];
     if (!find_binary(&layout))
-        return fault_set(fault, "it holds neither " BIN "/%.64s nor %.64s", layout.program,
-                         layout.program);
+        return explain_missing_binary(&layout, fault);
     snprintf(root, sizeof root, DRAFT_UNPACKED "/%s", layout.root);
     if (renameat(draft, root, draft, DRAFT_VERSION) != 0)
         return disk_fault(root, fault);

@@ -117,6 +117,12 @@ static bool has_magic(int fd, const char *head)
     return pread(fd, text, strlen(head), 0) > 0 && memcmp(text, head, strlen(head)) == 0;
 }
 
+static bool is_empty(int fd)
+{
+    char first;
+    return pread(fd, &first, 1, 0) == 0;
+}
+
 static bool is_program(int fd)
 {
     return has_magic(fd, "\177ELF") || has_magic(fd, "#!");
@@ -136,13 +142,21 @@ static bool extract_to_file(struct unpacking *unpacking, int folder, const char 
            disk_fault(path, fault);
 }
 
+/* Returns whether macOS has added this entry to the folder that was packed. */
+static bool is_macos_metadata(const char *path)
+{
+    const char *name = launch_base_name(path);
+    return strip_folder_prefix(path, "__MACOSX") || strncmp(name, "._", 2) == 0 ||
+           strcmp(name, ".DS_Store") == 0;
+}
+
 /* Returns where a normalized path of the archive is extracted to, or NULL if it is not wanted. */
 static const char *place_entry(const struct unpacking *unpacking, const char *path)
 {
     const char *below = strip_folder_prefix(path, unpacking->within);
     if (below && unpacking->result.is_package)
         below = place_package_file(below);
-    return below && *below ? below : NULL;
+    return below && *below && !is_macos_metadata(path) ? below : NULL;
 }
 
 static void note_entry(struct unpacking *unpacking, const char *path, json_t *target)
@@ -276,7 +290,7 @@ bool unpack_version(const struct fetch *fetch, int draft, const struct plan_info
                                   .result = {.entries = json_object()}};
     bool good;
 
-    if (source->plain || is_program(fd))
+    if (source->plain || is_program(fd) || is_empty(fd))
         good = take_plain_binary(&unpacking, fault);
     else if (has_magic(fd, "!<arch>\ndebian-binary"))
         good = extract_debian_package(&unpacking, fd, fault);

@@ -35,13 +35,6 @@ enum command_status control_talk(const struct control_talk *talk, json_t *reques
 enum control_heard control_status(const struct settings *settings, const char *command,
                                   json_t **status, struct fault *fault);
 
-/* Runs `stagger upgrade prepare` for this file, with the call's configuration. Returns its exit status. */
-int patch_prepare_file(const struct command_call *call, const char *name, const char *file);
-/* Runs work that gives up root for good, which the agent's socket can need afterwards. Returns its exit status. */
-int patch_run_in_child(struct command_call *call, int (*work)(struct command_call *call));
-/* Checks that the value of --file is a URL or can be read. */
-MUST_CHECK bool patch_check_file(const char *file, struct fault *fault);
-
 /* `stagger turns --agent` */
 int control_turns(struct command_call *call, bool json);
 

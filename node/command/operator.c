@@ -14,7 +14,10 @@
 #include "node/home/places.h"
 #include "node/base/prompt.h"
 #include "node/binary/plan_info.h"
+#include "node/command/checksum.h"
 #include "node/command/dry_run.h"
+#include "node/command/patch.h"
+#include "node/home/cosmovisor.h"
 
 #define EXPECTED_MAX_MS (INT64_C(30) * 86400 * 1000)
 #define TIMEOUT_MAX_MS (INT64_C(365) * 86400 * 1000)
@@ -24,7 +27,7 @@
 #define REASON_MAX 199 /* bytes; the agent keeps as much */
 
 struct wishes {
-    const char *reason, *to, *file, *what;
+    const char *reason, *to, *file, *checksum, *what;
     int64_t expected_ms, timeout_ms; /* 0: not given */
     bool wait, force, until_boot, cancel, json;
     bool restore, end_maintenance, no_budget, now, dry_run, yes;
@@ -67,6 +70,8 @@ static const struct command_option options[] = {
     {"file", "FILE",
      "the binary for --to, an archive with it, or its URL; it is put in place and tried first",
      offsetof(struct wishes, file), take_filled, .only = REBOOT},
+    {"checksum", "SUM", "the checksum that --file must have, as sha256:HEX or a line of sha256sum",
+     offsetof(struct wishes, checksum), checksum_take_option, .only = REBOOT},
     {"expected", "TIME",
      "how long the node will be down; default agent.expected in the agent's settings",
      offsetof(struct wishes, expected_ms), .only = PAUSE | REBOOT | ROLLBACK,
@@ -92,8 +97,8 @@ static const struct command_option options[] = {
     {"yes", NULL, "do not ask before data are replaced; the question is only asked in a terminal",
      offsetof(struct wishes, yes), .only = ROLLBACK},
     {"dry-run", NULL,
-     "print the steps that the agent would take, the disk space and time that they need, "
-     "and how to undo them; change nothing",
+     "make the same checks and change nothing; print what would be lost, the versions, the "
+     "steps, the disk space and time that they need, and how to undo them",
      offsetof(struct wishes, dry_run), .only = PAUSE | REBOOT | ROLLBACK, .is_in_full = true},
     {"until-boot", NULL,
      "end the maintenance by itself after this host has rebooted: `stagger pause "
@@ -285,7 +290,7 @@ static json_t *request_of(const char *command, const struct wishes *wishes)
 
 static const char *missing(uint32_t command, const struct wishes *wishes)
 {
-    if (command == PAUSE && !wishes->reason && !wishes->dry_run)
+    if (command == PAUSE && !wishes->reason)
         return "--reason is missing; say in a few words why you take the node down";
     if (wishes->cancel &&
         (wishes->to || wishes->wait || wishes->expected_ms || wishes->end_maintenance ||
@@ -293,6 +298,8 @@ static const char *missing(uint32_t command, const struct wishes *wishes)
         return "--cancel takes no other option: it cancels the restart that was requested before";
     if (wishes->file && !wishes->to)
         return "--file needs --to with a name for that version, such as --to v2";
+    if (wishes->checksum && !wishes->file)
+        return "--checksum needs --file: it is the checksum of that file";
     if (wishes->now && (wishes->to || wishes->end_maintenance))
         return "--now only restarts the present version: it takes neither --to nor --end-maintenance";
     if (wishes->timeout_ms && !wishes->wait && command != WAIT)
@@ -333,18 +340,25 @@ static int ask_for_dry_run(const struct command_call *call, json_t **answer)
 static int print_dry_run(const struct command_call *call)
 {
     const struct wishes *wishes = call->wishes;
+    struct dry_run_own own = {.new_version = wishes->to};
+    struct cosmovisor tree;
+    char place[COSMOVISOR_PATH_MAX], path[COSMOVISOR_PATH_MAX];
     json_t *answer = NULL;
     int status = ask_for_dry_run(call, &answer);
-    if (answer && wishes->json) {
-        json_print(json_incref(answer));
-    } else if (answer) {
-        dry_run_print_heading();
-        if (wishes->file)
-            dry_run_print_step("place",
-                               "%s in cosmovisor's folders as %s, and try its command `version`",
-                               plan_info_redact_url(wishes->file).text, wishes->to);
-        dry_run_print_answer(answer);
+    if (wishes->file) {
+        text_fit(place, sizeof place,
+                 "%s in cosmovisor's folders as %s, and try its command `version`",
+                 plan_info_redact_url(wishes->file).text, wishes->to);
+        own.place = place;
+        own.unchecked[0] = DRY_RUN_NOT_STARTED;
+        if (cosmovisor_find(&tree, call->settings, NULL) &&
+            cosmovisor_binary(&tree, wishes->to, path, NULL))
+            own.loss = DRY_RUN_REPLACES;
     }
+    if (answer && wishes->json)
+        dry_run_print_json(&own, answer);
+    else if (answer)
+        dry_run_print(&own, answer);
     json_decref(answer);
     return status;
 }
@@ -427,10 +441,11 @@ static int place_patch(struct command_call *call)
     const struct wishes *wishes = call->wishes;
     if (wishes->json)
         (void)dup2(STDERR_FILENO, STDOUT_FILENO);
-    return patch_prepare_file(call, wishes->to, wishes->file);
+    return patch_prepare_file(
+        call, &(struct patch_file){wishes->to, wishes->file, wishes->checksum, wishes->dry_run});
 }
 
-/* Puts the binary of --file in place, unless the request would be refused anyway. */
+/* Puts the binary of --file in place, unless the request would be refused anyway. A dry run takes the same way. */
 static int prepare_file(struct command_call *call)
 {
     const struct wishes *wishes = call->wishes;
@@ -446,8 +461,6 @@ static int prepare_file(struct command_call *call)
             "--file: process.home is not set, so the binary has no place; pass the agent's --config, or put it where your commands find it");
     if (!patch_check_file(wishes->file, &call->fault))
         return COMMAND_FAILED;
-    if (wishes->dry_run)
-        return COMMAND_DONE;
     int status = patch_run_in_child(call, check_patch);
     return status == COMMAND_DONE ? patch_run_in_child(call, place_patch) : status;
 }

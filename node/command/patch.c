@@ -1,11 +1,10 @@
-/* The first half of `stagger reboot --to NAME --file FILE`. */
+/* Runs the first half of `stagger reboot --to NAME --file FILE` (patch.h). */
+#include "node/command/patch.h"
+
 #include <errno.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-#include "node/command/control.h"
-#include "node/command/upgrade.h"
 
 int patch_run_in_child(struct command_call *call, int (*work)(struct command_call *call))
 {
@@ -25,11 +24,21 @@ int patch_run_in_child(struct command_call *call, int (*work)(struct command_cal
     return WIFEXITED(status) ? WEXITSTATUS(status) : COMMAND_FAILED;
 }
 
-int patch_prepare_file(const struct command_call *call, const char *name, const char *file)
+int patch_prepare_file(const struct command_call *call, const struct patch_file *patch)
 {
-    const char *words[] = {"prepare", "--name",   name,         "--file",
-                           file,      "--config", call->config, NULL};
-    return command_do(&upgrade_prepare, call->config ? 7 : 5, (char **)words);
+    const char *words[11] = {"prepare", "--name", patch->name, "--file", patch->file};
+    int count = 5;
+    if (call->config) {
+        words[count++] = "--config";
+        words[count++] = call->config;
+    }
+    if (patch->checksum) {
+        words[count++] = "--checksum";
+        words[count++] = patch->checksum;
+    }
+    if (patch->dry_run)
+        words[count++] = "--dry-run";
+    return command_do(&patch_placing, count, (char **)words);
 }
 
 bool patch_check_file(const char *file, struct fault *fault)

@@ -466,6 +466,8 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
         return false;
     note_unreadable_journal(setup);
     setup_print_config(setup);
+    if (setup->dry_run && !setup_rehearse_writing(setup, fault))
+        return false;
     if (write && !setup_ask_to_write(setup, &write, fault))
         return false;
     if (write && !setup_write_files(setup, fault))

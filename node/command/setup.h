@@ -89,6 +89,9 @@ bool setup_lacks_key(const struct setup *setup);
 /* Creates the agent's user, folders, key, configuration and service files, and cosmovisor's
  * folders. */
 MUST_CHECK bool setup_write_files(struct setup *setup, struct fault *fault);
+/* Makes the checks of setup_write_files() that need no written file, and notes which it leaves out.
+ * It is for a dry run. */
+MUST_CHECK bool setup_rehearse_writing(struct setup *setup, struct fault *fault);
 /* Returns the inputs from which the files of the agent's systemd service are generated. */
 struct service_plan setup_plan_service(const struct setup *setup);
 /* Adds the notes that writing the systemd service's files would add, without writing them. It is

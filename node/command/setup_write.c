@@ -230,6 +230,14 @@ bool setup_lacks_key(const struct setup *setup)
     return locate_account_key(setup, &place) && !key_is_in_store(&place);
 }
 
+static bool locate_imported_key(const struct setup *setup, struct key_place *place,
+                                struct fault *fault)
+{
+    return locate_account_key(setup, place) ||
+           fault_set(fault, "--import: the settings already name a different way to sign; "
+                            "remove it from [account], or leave out --import");
+}
+
 /* Gives the passphrase file to the agent's user, and imports the key of --import, if any. */
 static bool install_account_key(struct setup *setup, struct fault *fault)
 {
@@ -241,10 +249,8 @@ static bool install_account_key(struct setup *setup, struct fault *fault)
                        place.passphrase_file, setup->user.name);
     if (!setup->import || !settings_need_account(setup->after))
         return true;
-    if (!locate_account_key(setup, &place))
-        return fault_set(fault, "--import: the settings already name a different way to sign; "
-                                "remove it from [account], or leave out --import");
-    if (!key_import_into_store(&place, setup->import, &changed, fault))
+    if (!locate_imported_key(setup, &place, fault) ||
+        !key_import_into_store(&place, setup->import, &changed, fault))
         return false;
     if (changed)
         setup_add_line(setup->changes, "%s/%s.key: the account's key, encrypted with %s",
@@ -458,14 +464,35 @@ static bool make_agent_folder(struct setup *setup, struct fault *fault)
     return install_folder(&host, folder, &owner, fault);
 }
 
+static bool check_right_to_write(const struct setup *setup, struct fault *fault)
+{
+    return !setup->service || setup->host.root_fd >= 0 || geteuid() == 0 ||
+           fault_set(
+               fault,
+               "only root can write %s; run this with sudo, or pass your own file with --config",
+               setup->config);
+}
+
+bool setup_rehearse_writing(struct setup *setup, struct fault *fault)
+{
+    struct key_place place;
+    bool needs_tree = runtime_driver(setup->after)->keeps_tree && setup->node;
+    setup->config_user = choose_config_owner(setup);
+    setup_add_line(
+        setup->notes,
+        "not checked: whether the files can be written, and whether the agent's user can work with them: a dry run writes none, and does not run the node's binary");
+    return check_right_to_write(setup, fault) &&
+           (!setup->import || !settings_need_account(setup->after) ||
+            (locate_imported_key(setup, &place, fault) &&
+             key_check_import(&place, setup->import, fault))) &&
+           (!needs_tree || install_check_cosmovisor_tree(&setup->host, setup->node, fault));
+}
+
 bool setup_write_files(struct setup *setup, struct fault *fault)
 {
     const struct conf_owner plain = {.mode = 0755};
-    if (setup->service && setup->host.root_fd < 0 && geteuid() != 0)
-        return fault_set(
-            fault,
-            "only root can write %s; run this with sudo, or pass your own file with --config",
-            setup->config);
+    if (!check_right_to_write(setup, fault))
+        return false;
     if (setup->user_is_missing) {
         if (!install_create_user(&setup->host, setup->user.name, SERVICE_STATE, &setup->user,
                                  fault))

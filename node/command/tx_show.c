@@ -187,6 +187,8 @@ static void draft_lines(const struct tx_request *request, const struct tx_decode
     else
         line("timeout height", "none");
     line("memo", tx->memo);
+    puts(
+        "not checked: whether the key signs it and the chain accepts it: a dry run signs and sends nothing");
 }
 
 void tx_show_draft(const struct tx_wish *wish, const struct tx_made *made)

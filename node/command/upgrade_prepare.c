@@ -31,13 +31,17 @@
 #include "node/binary/plan_info.h"
 #include "proto/base/stranger.h"
 #include "node/home/places.h"
+#include "node/command/checksum.h"
 #include "node/command/dry_run.h"
-#include "node/backup/version_copy.h"
+#include "node/command/patch.h"
 
 #define COMMAND "upgrade prepare"
+#define NOT_BUILT                                                                                  \
+    "whether the sources can be fetched and built: a dry run runs neither git nor the build"
 #define VERSION_MS 20000
 #define PULL_MS (6 * 3600 * 1000)
 #define IMAGE_MAX 256
+#define LOG_PATH_MAX (SCRATCH_MAX + 16)
 #define BUILD_WORDS 100
 #define BUILD_LENGTH (sizeof RESOURCE_DOCKER_BUILD - 1)
 
@@ -55,6 +59,8 @@ struct arguments {
     const char *from; /* the image that the plan or the operator specifies */
     char docker[PROGRAM_PATH_MAX], host[PROGRAM_PATH_MAX], tag[IMAGE_MAX];
     struct fetch sources; /* the image's sources; url NULL: it is not built */
+    const char *draft;    /* the binary that would replace the one at `path` */
+    struct fetch *binary; /* what a dry run checks */
 };
 
 static void print_progress(const char *line)
@@ -187,27 +193,61 @@ static int report_not_tried(const char *how, const char *why)
     return COMMAND_DONE;
 }
 
+/* Runs `BINARY version` with its output in the file `log` of the temporary folder. Returns whether it
+ * has succeeded, and sets *status like program_run_for_status(). */
+static bool run_version_command(const char *path, const char *folder, char log[LOG_PATH_MAX],
+                                int *status, struct fault *fault)
+{
+    const char *const argv[] = {path, "version", NULL};
+    char home[LOG_PATH_MAX];
+    snprintf(log, LOG_PATH_MAX, "%s/said", folder);
+    /* The binary gets a subfolder, so it cannot reach the marker that is needed to remove the
+     * folder. */
+    snprintf(home, sizeof home, "%s/home", folder);
+    *status = 0;
+    return (mkdir(home, S_IRWXU) == 0 || disk_fault(home, fault)) &&
+           program_run_for_status(argv, home, log, VERSION_MS, status, fault);
+}
+
+/* Fails if the binary does. One that only takes too long, as on a busy host, has not shown that it is
+ * broken. */
+static int test_draft(struct command_call *call, const char *folder)
+{
+    const struct arguments *args = call->wishes;
+    char log[LOG_PATH_MAX];
+    struct fault fault;
+    int status;
+    if (run_version_command(args->draft, folder, log, &status, &fault) ||
+        status == PROGRAM_TIMED_OUT)
+        return COMMAND_DONE;
+    const char *words = strstr(fault.text, " version failed");
+    return command_fail(call, COMMAND_FAILED, "it does not run here, so nothing was replaced: %s%s",
+                        words ? "its command" : "", words ? words : fault.text);
+}
+
+/* Tests the operator's binary before it replaces one. A failure is printed here. */
+static bool test_before_replacing(void *owner, const char *path, struct fault *fault)
+{
+    struct command_call *call = owner;
+    ((struct arguments *)call->wishes)->draft = path;
+    *fault->text = '\0';
+    return command_scratch(call, test_draft, COMMAND_FAILED) == COMMAND_DONE;
+}
+
 /* Runs `BINARY version` in the temporary folder and prints the result. A binary that the operator
  * has not approved runs in a sandbox, where a failure counts only if the sandbox cannot be its
  * cause. Returns the exit status. */
 static int test_binary(struct command_call *call, const char *folder)
 {
     const struct arguments *args = call->wishes;
-    const char *const argv[] = {args->path, "version", NULL};
-    char log[SCRATCH_MAX + 16], home[SCRATCH_MAX + 16], line[200];
+    char log[LOG_PATH_MAX], line[200];
     struct fault fault;
-    snprintf(log, sizeof log, "%s/said", folder);
     if (args->is_confined && !program_can_be_confined(args->path, args->home, false, &fault))
         return report_not_tried("", fault.text);
     if (args->is_confined)
         program_confine_binary(args->path);
-    /* The binary gets a subfolder, so it cannot reach the marker that is needed to remove the
-     * folder. */
-    snprintf(home, sizeof home, "%s/home", folder);
-    if (mkdir(home, S_IRWXU) != 0)
-        return command_fail(call, COMMAND_FAILED, "%s: %s", home, strerror(errno));
     int status;
-    bool runs = program_run_for_status(argv, home, log, VERSION_MS, &status, &fault);
+    bool runs = run_version_command(args->path, folder, log, &status, &fault);
     bool is_certain = !runs && is_failure_certain(status, fault.text);
     if (!runs && args->is_confined)
         stranger_disarm_text(fault.text);
@@ -251,40 +291,6 @@ static uint64_t fingerprint_current_binary(const struct cosmovisor *tree)
 {
     char path[COSMOVISOR_PATH_MAX];
     return cosmovisor_binary(tree, NULL, path, NULL) ? disk_fingerprint_file(path) : 0;
-}
-
-/* Prints where the version would come from and go to, and the agent's steps at the upgrade. */
-static int print_dry_run(struct command_call *call, const char *name, const char *from,
-                         const char *to)
-{
-    const struct arguments *args = call->wishes;
-    dry_run_print_heading();
-    if (from)
-        dry_run_print_step("place", "%s as %s", plan_info_redact_url(from).text, to);
-    if (*args->path)
-        dry_run_print_step("try", "%s version", args->path);
-    dry_run_print_upgrade(call, name, args->height);
-    return COMMAND_DONE;
-}
-
-static int print_dry_run_for_binary(struct command_call *call, struct fetch *fetch)
-{
-    struct arguments *args = call->wishes;
-    char folder[COSMOVISOR_PATH_MAX];
-    if ((args->file && !patch_check_file(args->file, &call->fault)) ||
-        !choose_download_source(args, call->settings, fetch, &call->fault))
-        return COMMAND_FAILED;
-    if (!args->file && cosmovisor_binary(fetch->tree, fetch->name, args->path, NULL))
-        return print_dry_run(call, fetch->name, NULL, NULL);
-    if (!fetch->source.url && !*fetch->source.info)
-        return command_fail(call, COMMAND_FAILED,
-                            "no binary is known for this upgrade: --file FILE uses yours");
-    if (!version_find_folder(fetch->tree, fetch->name, folder))
-        return command_fail(call, COMMAND_FAILED, "\"%.100s\" cannot be the name of a version",
-                            fetch->name);
-    text_fit(args->path, sizeof args->path, "%s/bin/%s", folder, fetch->tree->name);
-    return print_dry_run(call, fetch->name,
-                         fetch->source.url ? fetch->source.url : "the plan's binary", args->path);
 }
 
 /* --- container images --- */
@@ -408,6 +414,24 @@ static bool find_plan_image(struct arguments *args, const struct settings *setti
     return true;
 }
 
+/* `source` is the repository from which the image would be built, or NULL. */
+static int print_dry_run_for_image(struct command_call *call, const char *name, const char *source)
+{
+    const struct arguments *args = call->wishes;
+    char place[COSMOVISOR_PATH_MAX];
+    text_fit(place, sizeof place, "%s as %s",
+             plan_info_redact_url(source ? source : args->from).text, args->tag);
+    const struct dry_run_own own = {
+        .new_version = name,
+        .place = place,
+        .unchecked = {
+            source
+                ? NOT_BUILT
+                : "whether the image is on this host or can be pulled: a dry run does not run docker"}};
+    dry_run_print_upgrade(call, &own, args->height);
+    return COMMAND_DONE;
+}
+
 /* Pulls or builds the upgrade's container image, and tags it. Returns the exit status. */
 static int prepare_image(struct command_call *call)
 {
@@ -439,7 +463,7 @@ static int prepare_image(struct command_call *call)
              settings_text(settings, SETTING_DOCKER_SOCKET));
     binary_command_name_upgrade_image(settings, name, args->tag, sizeof args->tag);
     if (args->dry_run)
-        return print_dry_run(call, name, source ? source : args->from, args->tag);
+        return print_dry_run_for_image(call, name, source);
     if (!source && !args->image && !settings_chain(settings)->plans_have_time)
         return command_scratch(call, pull_plan_image, COMMAND_FAILED);
     return command_scratch(call, source ? build_image_from_source : pull_and_tag_image,
@@ -449,15 +473,131 @@ static int prepare_image(struct command_call *call)
 /* --- the command --- */
 
 /* Reads the plan's list of binaries again, and nothing else. Returns the exit status. */
-static int recheck_list(struct command_call *call, struct fetch *fetch)
+static int recheck_list(struct command_call *call, const struct fetch *fetch)
 {
-    if (!choose_download_source(call->wishes, call->settings, fetch, &call->fault))
-        return COMMAND_FAILED;
     enum fetch_listing listing = fetch_recheck_list(fetch, &call->fault);
     if (listing == FETCH_LIST_UNREAD)
         return COMMAND_FAILED;
-    puts(listing == FETCH_WITHDRAWN ? FETCH_SAYS_WITHDRAWN : "no download is withdrawn");
+    if (listing == FETCH_WITHDRAWN)
+        puts(fetch->scratch ? FETCH_WOULD_WITHDRAW : FETCH_SAYS_WITHDRAWN);
+    else
+        puts("no download is withdrawn");
     return COMMAND_DONE;
+}
+
+/* Adds the command that takes the operator's own file to the fault of a download, and returns the
+ * exit status. */
+static int advise_own_file(struct command_call *call, const char *name)
+{
+    const struct fault why = call->fault;
+    char quoted[SHELL_TEXT_MAX];
+    if (!((const struct arguments *)call->wishes)->file && !strchr(why.text, '`'))
+        (void)fault_set(&call->fault,
+                        "%.250s; `stagger upgrade prepare --name %.70s --file FILE` uses yours",
+                        why.text, shell_quote_word(name, quoted));
+    return COMMAND_FAILED;
+}
+
+/* Does what the command is asked for, up to the test of the binary. With a `scratch` folder that is a
+ * dry run. Returns the exit status. */
+static int fetch_binary(struct command_call *call, const char *scratch)
+{
+    struct arguments *args = call->wishes;
+    struct fetch *fetch = args->binary;
+    fetch->scratch = scratch;
+    if (args->recheck)
+        return recheck_list(call, fetch);
+    return fetch_install_binary(fetch, args->path, &call->fault)
+               ? COMMAND_DONE
+               : advise_own_file(call, fetch->name);
+}
+
+/* A dry run keeps root for the agent's socket. It reads the file without it, as the same user as the
+ * real command. */
+static int rehearse_without_root(struct command_call *call)
+{
+    struct rights_owner writer = {.uid = 0};
+    if (rights_can_be_root() && !settings_find_writer(call->settings, &writer, &call->fault))
+        return COMMAND_USAGE;
+    if (!rights_drop(writer.uid != 0 ? writer : rights_find_present(), &call->fault))
+        return COMMAND_USAGE;
+    *call->fault.text = '\0';
+    return command_scratch(call, fetch_binary, COMMAND_FAILED);
+}
+
+/* Checks the binary as far as that runs nothing, and prints what would become of it. Returns the exit
+ * status. */
+static int run_dry_for_binary(struct command_call *call, bool is_tested)
+{
+    const struct arguments *args = call->wishes;
+    const struct fetch *fetch = args->binary;
+    char current[RUNTIME_TARGET_MAX] = "", path[COSMOVISOR_PATH_MAX], place[COSMOVISOR_PATH_MAX],
+         test[COSMOVISOR_PATH_MAX];
+    struct dry_run_own own = {.old_version = current, .new_version = fetch->name};
+    *call->fault.text = '\0';
+    int status = patch_run_in_child(call, rehearse_without_root);
+    if (status != COMMAND_DONE || args->recheck || call->command == &patch_placing)
+        return status;
+    (void)!cosmovisor_current(fetch->tree, current, NULL);
+    bool is_there = cosmovisor_binary(fetch->tree, fetch->name, path, NULL);
+    if (!fetch_keeps_binary(fetch)) {
+        text_fit(
+            place, sizeof place, "%s as %s",
+            plan_info_redact_url(fetch->source.url ? fetch->source.url : "the plan's binary").text,
+            path);
+        own.place = place;
+        own.loss = is_there ? DRY_RUN_REPLACES : NULL;
+        own.unchecked[0] = fetch->source.version ? NOT_BUILT : NULL;
+    }
+    if (is_tested) {
+        text_fit(test, sizeof test, "%s version", path);
+        own.test = test;
+        own.unchecked[1] = DRY_RUN_NOT_STARTED;
+    }
+    dry_run_print_upgrade(call, &own, args->height);
+    return COMMAND_DONE;
+}
+
+/* Installs the binary, and tests it unless it `is_inside` a container, whose libraries it can need.
+ * Returns the exit status. */
+static int install_binary(struct command_call *call, bool is_inside)
+{
+    struct arguments *args = call->wishes;
+    const struct cosmovisor *tree = args->binary->tree;
+    uint64_t before = fingerprint_current_binary(tree);
+    int status = fetch_binary(call, NULL);
+    if (status != COMMAND_DONE || args->recheck)
+        return status;
+    if (before != 0 && before != fingerprint_current_binary(tree))
+        printf("warning: this has replaced the binary of the current version. `stagger reboot` "
+               "installs it in a turn, with a trial; a crash would start it without one\n");
+    memcpy(args->home, tree->home, sizeof args->home);
+    args->is_confined = settings_choice(call->settings, SETTING_UPGRADE_MODE) != UPGRADE_AUTO &&
+                        fetch_is_from_plan(tree, args->binary->name);
+    if (is_inside)
+        print_line(stdout, "%s is in place for the container's cosmovisor, and was not tried",
+                   args->path);
+    return is_inside ? COMMAND_DONE : test_and_report_binary(call);
+}
+
+/* Finds cosmovisor's folders. A node that a unit or a command starts need not have any, and the fault
+ * then says how it gets a new version. */
+static bool find_tree(struct cosmovisor *tree, const struct settings *settings, struct fault *fault)
+{
+    const struct runtime_driver *driver = runtime_driver(settings);
+    const char *home = place_home(settings);
+    char path[COSMOVISOR_PATH_MAX];
+    if (cosmovisor_find(tree, settings, fault))
+        return true;
+    text_fit(path, sizeof path, "%s/cosmovisor", home ? home : "");
+    if (!driver->reinit || (home && (!disk_allows(home, F_OK) || disk_allows(path, F_OK))))
+        return false;
+    const struct setting_row *reinit = setting_row(driver->reinit);
+    return fault_set(fault,
+                     "the binary has no place, as this node has no folders of cosmovisor: let the "
+                     "agent run the node with `stagger setup --runtime process`, or set %s.%s to a "
+                     "command that installs a version, and put the binary where that finds it",
+                     reinit->section, reinit->key);
 }
 
 /* Finds the folders of a cosmovisor in the node's container, if the operator has a file for them. */
@@ -488,7 +628,8 @@ static int put_version_in_place(struct command_call *call)
                           .is_operators_choice = args->file || (args->checksum && !args->url),
                           .build = settings_text(settings, SETTING_UPGRADE_BUILD),
                           .ca_file = settings_text(settings, SETTING_CHAIN_CA_FILE),
-                          .say = print_progress};
+                          .say = print_progress,
+                          .owner = call};
     int status;
     restrict_process();
     if (args->checksum &&
@@ -498,38 +639,19 @@ static int put_version_in_place(struct command_call *call)
     bool is_inside = find_containers_tree(call, &tree);
     if (args->image || (runtime_driver(settings)->takes_image && !is_inside))
         return prepare_image(call);
-    if ((!is_inside && !cosmovisor_find(&tree, settings, fault)) ||
+    if ((!is_inside && !find_tree(&tree, settings, fault)) ||
         !cosmovisor_flag("DAEMON_DOWNLOAD_MUST_HAVE_CHECKSUM", &fetch.must_have_checksum, fault))
         return COMMAND_USAGE;
     fetch.name = find_upgrade_name(call, &tree, &status);
     if (!fetch.name)
         return status;
-    if (args->dry_run)
-        return print_dry_run_for_binary(call, &fetch);
-    if (args->recheck)
-        return recheck_list(call, &fetch);
-    memcpy(args->home, tree.home, sizeof args->home);
-    uint64_t before = fingerprint_current_binary(&tree);
-    if (choose_download_source(args, settings, &fetch, fault) &&
-        fetch_install_binary(&fetch, args->path, fault)) {
-        if (before != 0 && before != fingerprint_current_binary(&tree))
-            printf("warning: this has replaced the binary of the current version. `stagger reboot` "
-                   "installs it in a turn, with a trial; a crash would start it without one\n");
-        args->is_confined = settings_choice(settings, SETTING_UPGRADE_MODE) != UPGRADE_AUTO &&
-                            fetch_is_from_plan(&tree, fetch.name);
-        if (is_inside) /* it can need the image's libraries */
-            print_line(stdout, "%s is in place for the container's cosmovisor, and was not tried",
-                       args->path);
-        return is_inside ? COMMAND_DONE : test_and_report_binary(call);
-    }
-    if (!args->file && !strchr(fault->text, '`')) {
-        const struct fault why = *fault;
-        char name[SHELL_TEXT_MAX];
-        (void)fault_set(fault,
-                        "%.250s; `stagger upgrade prepare --name %.70s --file FILE` uses yours",
-                        why.text, shell_quote_word(fetch.name, name));
-    }
-    return COMMAND_FAILED;
+    if (!choose_download_source(args, settings, &fetch, fault))
+        return advise_own_file(call, fetch.name);
+    fetch.test = args->file && !is_inside ? test_before_replacing : NULL;
+    args->binary = &fetch;
+    status = args->dry_run ? run_dry_for_binary(call, !is_inside) : install_binary(call, is_inside);
+    args->binary = NULL;
+    return status;
 }
 
 static int run_upgrade_prepare(struct command_call *call)
@@ -550,7 +672,10 @@ static int run_upgrade_prepare(struct command_call *call)
         return status;
     if (!args->dry_run)
         return upgrade_agree(call, &wish);
-    return has_source ? put_version_in_place(call) : print_dry_run(call, args->name, NULL, NULL);
+    if (has_source)
+        return put_version_in_place(call);
+    dry_run_print_upgrade(call, &(struct dry_run_own){.new_version = args->name}, args->height);
+    return COMMAND_DONE;
 }
 
 static const struct command_option options[] = {
@@ -562,14 +687,13 @@ static const struct command_option options[] = {
     {"height", "HEIGHT", "with --name, the halt-height that the validators have agreed on",
      offsetof(struct arguments, height), .rule = {VALUE_WHOLE, 1, INT64_MAX, NULL}},
     {"dry-run", NULL,
-     "print what would be put where, and the agent's steps at the upgrade; change nothing",
+     "make the same checks and change nothing; print what would be put where, and the agent's steps at the upgrade",
      .at = offsetof(struct arguments, dry_run)},
     {"stays-down", NULL, "with --height: you have made sure that nothing restarts the node",
      .at = offsetof(struct arguments, stays_down)},
     {"checksum", "SUM",
-     "the checksum that the file must have, as sha256:HEX; `none` accepts a plan that has "
-     "no checksum",
-     offsetof(struct arguments, checksum), .take = take_filled},
+     "the checksum that the file must have, as sha256:HEX or a line of sha256sum; `none` accepts a plan that has no checksum",
+     offsetof(struct arguments, checksum), .take = checksum_take_option},
     {"info", "TEXT", "with --name, the plan's `info`", .at = offsetof(struct arguments, info)},
     {"url", "URL", "with --name, where the binary or an archive with it is",
      offsetof(struct arguments, url), .take = take_filled},
@@ -619,3 +743,5 @@ const struct command upgrade_prepare = {
     "the node's halt-height, restarts it in its turn, and installs the version when it has halted.\n"
     "A different --height moves that upgrade, and `stagger upgrade cancel` drops it.",
     run_upgrade_prepare, .input = &input};
+
+const struct command patch_placing = {"reboot", "", run_upgrade_prepare, .input = &input};

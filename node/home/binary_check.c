@@ -12,7 +12,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -25,6 +24,8 @@
 #define HELP_MAX ((size_t)1 << 18)
 #define ARGS_MAX 100
 #define DOES_NOT_RUN "it does not run"
+#define PIECE 65536
+#define OVERLAP 64
 #define HEAD 20 /* up to the machine in an ELF header */
 
 /* Reads the first bytes of a file, and fills the rest of `head` with zeros. */
@@ -59,18 +60,44 @@ bool binary_check_format(const char *path, struct fault *fault)
            fault_set(fault, "%.250s: is a program for a different processor", path);
 }
 
+bool binary_is_cut_short(const char *path)
+{
+    Elf64_Ehdr head;
+    Elf64_Phdr part;
+    struct stat about;
+    int OPENED fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0 || fstat(fd, &about) != 0 || read(fd, &head, sizeof head) != sizeof head ||
+        memcmp(head.e_ident, ELFMAG, SELFMAG) != 0 || head.e_ident[EI_CLASS] != ELFCLASS64 ||
+        head.e_phentsize != sizeof part)
+        return false;
+    uint64_t size = (uint64_t)about.st_size;
+    for (uint64_t i = 0; i < head.e_phnum; i++) {
+        if (head.e_phoff > size ||
+            pread(fd, &part, sizeof part, (off_t)(head.e_phoff + i * sizeof part)) != sizeof part)
+            return true;
+        if (part.p_type == PT_LOAD && part.p_filesz > 0 &&
+            (part.p_filesz > size || part.p_offset > size - part.p_filesz))
+            return true;
+    }
+    return false;
+}
+
+/* The file is read in pieces that overlap, so that a word on the border of two is found too. */
 bool binary_lacks_command(const char *path, const char *command)
 {
     static const char cobra[] = "unknown command %q for %q";
-    struct stat about;
+    char piece[PIECE];
+    bool has_cobra = false;
+    ssize_t size = sizeof piece;
     int OPENED fd = open(path, O_RDONLY | O_CLOEXEC);
-    size_t size = fd >= 0 && fstat(fd, &about) == 0 ? (size_t)about.st_size : 0;
-    const void *text = size > 0 ? mmap(NULL, size, PROT_READ, MAP_PRIVATE, fd, 0) : MAP_FAILED;
-    bool lacks = text != MAP_FAILED && memmem(text, size, cobra, strlen(cobra)) &&
-                 !memmem(text, size, command, strlen(command));
-    if (text != MAP_FAILED)
-        (void)munmap((void *)(uintptr_t)text, size);
-    return lacks;
+    assert(strlen(command) <= OVERLAP);
+    for (off_t at = 0; size == sizeof piece; at += PIECE - OVERLAP) {
+        size = pread(fd, piece, sizeof piece, at);
+        if (size < 0 || memmem(piece, (size_t)size, command, strlen(command)))
+            return false;
+        has_cobra = has_cobra || memmem(piece, (size_t)size, cobra, strlen(cobra));
+    }
+    return has_cobra;
 }
 
 /* Checks that the binary accepts the flags in `words`. `text` holds its help, and is overwritten. A flag that the help omits might be

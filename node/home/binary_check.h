@@ -7,6 +7,9 @@
 /* Checks by its first bytes that a file is a script, or an ELF binary for this machine. */
 MUST_CHECK bool binary_check_format(const char *path, struct fault *fault);
 
+/* Returns whether an ELF binary ends before the parts that it would load, as after an interrupted copy. */
+bool binary_is_cut_short(const char *path);
+
 /* Returns true only if the binary certainly lacks a subcommand: it contains a message of cobra, so
  * it is not packed or a script, but it does not contain `command`. Reads the whole file. */
 bool binary_lacks_command(const char *path, const char *command);

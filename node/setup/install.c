@@ -261,6 +261,30 @@ bool install_find_external_tree(const struct host *host, const struct host_node 
            host_has_path(host, tree);
 }
 
+/* Opens the node's binary, to make it the first version. Returns -1 with a fault. */
+static int open_first_version(const struct host *host, const struct host_node *node,
+                              struct fault *fault)
+{
+    int binary = *node->name ? open_binary(host, node) : -1;
+    if (binary < 0)
+        (void)fault_set(fault,
+                        "%.200s: cosmovisor's folders are missing, and the node's binary was not "
+                        "found; put it into cosmovisor/genesis/bin there",
+                        node->home);
+    return binary;
+}
+
+bool install_check_cosmovisor_tree(const struct host *host, const struct host_node *node,
+                                   struct fault *fault)
+{
+    char path[HOST_PATH_MAX];
+    snprintf(path, sizeof path, "%.4000s/cosmovisor", node->home);
+    if (host_has_path(host, path) || install_find_external_tree(host, node, path))
+        return true;
+    int OPENED binary = open_first_version(host, node, fault);
+    return binary >= 0;
+}
+
 bool install_cosmovisor_tree(const struct host *host, const struct host_node *node,
                              const struct conf_owner *owner, bool *changed, struct fault *fault)
 {
@@ -274,12 +298,9 @@ bool install_cosmovisor_tree(const struct host *host, const struct host_node *no
         *changed = true;
         return link_cosmovisor_folder(host, from, path, owner, fault);
     }
-    int OPENED binary = *node->name ? open_binary(host, node) : -1;
+    int OPENED binary = open_first_version(host, node, fault);
     if (binary < 0)
-        return fault_set(fault,
-                         "%.200s: cosmovisor's folders are missing, and the node's binary was not "
-                         "found; put it into cosmovisor/genesis/bin there",
-                         node->home);
+        return false;
     for (size_t i = 0; i < sizeof folders / sizeof folders[0]; i++) {
         snprintf(path, sizeof path, "%.4000s%s", node->home, folders[i]);
         if (!install_folder(host, path, owner, fault))

@@ -34,6 +34,9 @@ MUST_CHECK bool install_become(const struct host *host, const struct host_user *
  * their path. */
 bool install_find_external_tree(const struct host *host, const struct host_node *node,
                                 char tree[HOST_PATH_MAX]);
+/* Checks that cosmovisor's folders exist, or that the node's binary is found to create them. */
+MUST_CHECK bool install_check_cosmovisor_tree(const struct host *host, const struct host_node *node,
+                                              struct fault *fault);
 /* Creates cosmovisor's folders in the node's home, with the present binary as the first version, or
  * a link to them if they are elsewhere. Does nothing if they exist. */
 MUST_CHECK bool install_cosmovisor_tree(const struct host *host, const struct host_node *node,

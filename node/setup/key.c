@@ -121,17 +121,31 @@ static bool save_key(const struct key_place *place, const struct sealed_key *sea
            keys_save(resolved.path, sealed, fault);
 }
 
+/* Reads the key to import. Fails if a different one has its name in the store. */
+static bool read_key_for_place(const struct key_place *place, const char *from,
+                               struct secret_key *key, struct fault *fault)
+{
+    secret_guard();
+    return keys_name_check(place->name, fault) && read_imported_key(from, key, fault) &&
+           (!key_is_in_store(place) || check_stored_key_matches(place, key, fault));
+}
+
+bool key_check_import(const struct key_place *place, const char *from, struct fault *fault)
+{
+    struct secret_key key SECRET_KEY_WIPED = {{0}};
+    return read_key_for_place(place, from, &key, fault);
+}
+
 bool key_import_into_store(const struct key_place *place, const char *from, bool *changed,
                            struct fault *fault)
 {
     struct secret passphrase SECRET_WIPED = SECRET_NONE;
     struct secret_key key SECRET_KEY_WIPED = {{0}};
     struct sealed_key sealed;
-    secret_guard();
-    if (!keys_name_check(place->name, fault) || !read_imported_key(from, &key, fault))
+    if (!read_key_for_place(place, from, &key, fault))
         return false;
     if (key_is_in_store(place))
-        return check_stored_key_matches(place, &key, fault);
+        return true;
     *changed = true;
     return create_passphrase_file(place, fault) && read_passphrase(place, &passphrase, fault) &&
            keys_seal(place->name, &key, passphrase.bytes, KEYS_COST, &sealed, fault) &&

@@ -31,6 +31,10 @@ bool key_is_in_store(const struct key_place *place);
 MUST_CHECK bool key_read(const char *option, const char *from, const struct hd_path *path,
                          struct secret_key *key, enum keys_text *kind, struct fault *fault);
 
+/* Makes the checks of key_import_into_store(), and writes nothing. */
+MUST_CHECK bool key_check_import(const struct key_place *place, const char *from,
+                                 struct fault *fault);
+
 /* Reads a mnemonic or private key from `from` (a file's path, KEY_STDIN or KEY_TERMINAL), and saves
  * it encrypted in the key store, creating the passphrase file if needed. Sets *changed unless the
  * store has that key already. Fails if a different key has its name. */

@@ -42,25 +42,38 @@ static const char *find_vote(const struct agent *agent, const char *target)
     return NULL;
 }
 
-/* Returns whether a failed upgrade must be finished first, and writes the command that offers
- * `target` for it. The node finds the upgrade in its data under the plan's name, so the binary
+/* Returns whether a failed upgrade must be finished first, and writes the command that offers the
+ * binary `file` for it. The node finds the upgrade in its data under the plan's name, so the binary
  * must have that name. */
-static bool is_blocked_by_failed_upgrade(const struct agent *agent, const char *target, char *text,
-                                         size_t size)
+static bool is_blocked_by_failed_upgrade(const struct agent *agent, const char *target,
+                                         const char *file, char *text, size_t size)
 {
     const char *failing = at_height_get_failing_name(agent);
-    struct cosmovisor tree;
-    char path[COSMOVISOR_PATH_MAX], line[SHELL_TEXT_MAX];
-    if (!failing || strcasecmp(target, failing) == 0 ||
-        !cosmovisor_find(&tree, agent->settings, NULL) ||
-        !cosmovisor_binary(&tree, target, path, NULL))
+    char line[SHELL_TEXT_MAX];
+    if (!failing || strcasecmp(target, failing) == 0)
         return false;
     const struct shell_line prepare =
-        SHELL_LINE("stagger", "upgrade", "prepare", "--name", failing, "--file", path);
+        SHELL_LINE("stagger", "upgrade", "prepare", "--name", failing, "--file", file);
     snprintf(text, size,
              "upgrade %.60s has to be finished first; if this is the binary for it: `%.300s`",
              failing, shell_write_line(&prepare, line));
     return true;
+}
+
+static bool is_binary_blocked(const struct agent *agent, const char *target, char *text,
+                              size_t size)
+{
+    struct cosmovisor tree;
+    char path[COSMOVISOR_PATH_MAX];
+    return at_height_get_failing_name(agent) && cosmovisor_find(&tree, agent->settings, NULL) &&
+           cosmovisor_binary(&tree, target, path, NULL) &&
+           is_blocked_by_failed_upgrade(agent, target, path, text, size);
+}
+
+bool target_is_file_blocked(const struct agent *agent, const char *target, char *text, size_t size)
+{
+    return !target_is_awaited(agent) &&
+           is_blocked_by_failed_upgrade(agent, target, "FILE", text, size);
 }
 
 /* Returns whether `target` is the version that all nodes install at the scheduled halt. */
@@ -95,7 +108,7 @@ bool target_is_early(const struct agent *agent, const char *target, bool is_forc
     const struct chain_facts *facts = agent_facts(agent);
     if (target_is_awaited(agent))
         return false;
-    if (is_blocked_by_failed_upgrade(agent, target, text, size) ||
+    if (is_binary_blocked(agent, target, text, size) ||
         is_reserved_for_agreed_height(agent, target, text, size))
         return true;
     if (is_reserved_for_halt(agent, target)) {
@@ -177,19 +190,25 @@ bool target_request(struct agent *agent, const char *target, struct fault *fault
     return supervised_request_target(agent, target, fault);
 }
 
-bool target_install(struct agent *agent, const char *target)
+bool target_can_install(const struct agent *agent, const char *target)
 {
-    struct height_plan plan = {.height = agent_get_own_node(agent)->latest.n};
     struct cosmovisor tree;
-    struct fault fault;
     if (!*target || !agent->node.halted || strcmp(target, runtime_installed(agent->runtime)) == 0)
         return false;
     if (agent->upgrade->program.kind == VERSIONS_AS_IMAGES ||
         (runtime_traits(agent->runtime)->is_parent && !agent->upgrade->at_height.manages))
         return false; /* no one would act on the file */
-    snprintf(plan.name, sizeof plan.name, "%s", target);
-    if (!cosmovisor_find(&tree, agent->settings, &fault))
+    return cosmovisor_find(&tree, agent->settings, NULL);
+}
+
+bool target_install(struct agent *agent, const char *target)
+{
+    struct height_plan plan = {.height = agent_get_own_node(agent)->latest.n};
+    struct cosmovisor tree;
+    struct fault fault;
+    if (!target_can_install(agent, target) || !cosmovisor_find(&tree, agent->settings, &fault))
         return false;
+    snprintf(plan.name, sizeof plan.name, "%s", target);
     uint64_t signed_to = place_signed_height(tree.home);
     plan.height = signed_to > plan.height ? signed_to : plan.height;
     if (plan.height == 0 || !upgrade_info_write_plan(&tree, &plan, "", &fault))

@@ -30,6 +30,13 @@ bool target_is_rolling(const struct agent *agent, const char *target);
 /* Has `target` installed at once for the upgrade that waits for it. */
 MUST_CHECK bool target_request(struct agent *agent, const char *target, struct fault *fault);
 
+/* Returns whether a failed upgrade must be finished before a version whose file is yet to be put in
+ * place, and writes the reason to `text`. */
+bool target_is_file_blocked(const struct agent *agent, const char *target, char *text, size_t size);
+
+/* Returns whether target_install() applies. */
+bool target_can_install(const struct agent *agent, const char *target);
+
 /* Writes an upgrade-info.json for `target` at the node's height, so that it is installed at once,
  * if halt-height or halt-time has stopped the node for an agreed release. That needs no turn and
  * has no rollback. Returns false if it does not apply, or the file cannot be written. */

@@ -1,4 +1,5 @@
 """Patches a validator of a devnet with one command, and undoes that within its turn."""
+import hashlib
 import json
 import unittest
 
@@ -24,3 +25,28 @@ class Patch(unittest.TestCase):
         poll(lambda: world.status()["runtime"]["installed"] == "v2", "v2 is installed", PATIENCE_S, 0.3)
         self.assertEqual(world.run(0, "stagger rollback --wait").returncode, 0)
         poll(lambda: world.status()["runtime"]["installed"] == "genesis", "the previous version is back", PATIENCE_S, 0.3)
+
+    def test_a_dry_run_is_the_request(self) -> None:
+        world = self.enterContext(World("cosmos"))
+        net = world.devnet("cosmos", 7)
+        world.ready(0, world.in_its_hands(0))
+        binary, page = net.home / "download", net.home / "page"
+        net.hand("program", str(binary))
+        page.write_text("<!DOCTYPE html>\n")
+        digest = hashlib.sha256(binary.read_bytes()).hexdigest()
+        patch = f"reboot --to v2 --file {binary} --expected 20s --checksum '{digest}  download'"
+
+        for line, status in ((f"reboot --to v2 --file {page}", 4), (f"reboot --to v2 --file {binary} --checksum {'0' * 64}", 4), ("reboot --to v2", 2),
+                             (f"reboot --checksum {digest}", 1), ("pause", 1), ("rollback", 2)):
+            dry, real = (world.run(0, f"stagger {line}{more}") for more in (" --dry-run", ""))
+            self.assertEqual((dry.returncode, real.returncode, dry.stderr), (status, status, real.stderr), line)
+            self.assertTrue(real.stderr.startswith(f"stagger {line.split()[0]}: "), real.stderr)
+
+        said = world.run(0, f"stagger {patch} --dry-run").stdout
+        self.assertRegex(said, r"(?s)effect .*from genesis.* to v2.*  place .*not checked: whether the binary runs here")
+        self.assertNotIn("older blocks", said)
+        self.assertEqual(world.run(0, "stagger hold").returncode, 0)
+        dry = json.loads(world.run(0, f"stagger {patch} --dry-run --json").stdout)
+        self.assertEqual((dry["old_version"], dry["new_version"], world.status()["errand"]), ("genesis", "v2", "none"))
+        self.assertEqual(json.loads(world.run(0, f"stagger {patch} --json").stdout)["why"], dry["why"])
+        self.assertIn("the request for v2, which waits for its turn, is dropped", world.run(0, "stagger reboot --expected 20s --dry-run").stdout)

@@ -868,6 +868,11 @@ class Kept(OneUnit):
         said = self.setup_host("--dry-run", "--import", "key")
         self.assertEqual((said["changed"], self.files()), (False, before))
         self.assertIn("+ systemd.unit = node.service", said["differences"])
+        self.assertIn("not checked: ", " ".join(said["notes"]))
+
+    def test_a_dry_run_refuses_the_same_key(self):
+        for words in (("--dry-run",), ()):
+            self.fails(1, self.words("--yes", "--import", "no-such-key", *words), "no-such-key")
 
     def test_wrong_answers(self):
         self.setup_host("--hours", "soon", status=1)

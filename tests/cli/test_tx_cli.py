@@ -386,6 +386,7 @@ class Online(Case):
             "messages": [{"type_url": "/kira.slashing.MsgPause", "validator": VALOPER}]})
         text = self.succeeds(self.words("pause", node, "--dry-run"))
         self.assertIn("Nothing was sent", text.out)
+        self.assertIn("not checked: whether the key signs it and the chain accepts it", text.out)
         self.assertEqual(node.server.asked["broadcast_tx_sync"], 0)
 
     def test_sends_and_names_the_hash(self):
