@@ -120,6 +120,13 @@ class Block:
         return self.in_set and not self.signed
 
 
+@dataclass(frozen=True)
+class DryRun:
+    at: float
+    status: int | None  # None: it has not ended in the time that it had
+    output: str
+
+
 @dataclass
 class Command:
     at: float
@@ -133,6 +140,8 @@ class Command:
     is_rollback: bool = False  # `line` is the command that `stagger rollback` has said it is
     marks_after: Marks = field(default_factory=dict)
     placed: list[str] = field(default_factory=list)  # the binaries that have got the content of its --file
+    dry_runs: list[DryRun] = field(default_factory=list)  # of the same line, right before it; also right after it if it was refused
+    placed_dry: list[str] = field(default_factory=list)  # the binaries that have got that content during the first dry run
 
     def is_a(self, *starts: str) -> bool:
         return any(f"{self.line} ".startswith(f"stagger {start} ") for start in starts)

@@ -10,6 +10,7 @@ from tests.chaos.history import (
     Actor,
     Block,
     Command,
+    DryRun,
     Event,
     History,
     Inventory,
@@ -279,6 +280,22 @@ def test_rollback_sees_what_the_operator_has_installed(history, version, is_type
 def test_failed_command_places_nothing(history, status, kinds):
     history.commands = [Command(600, "stagger reboot --to v2 --file /root/simd", status=status, placed=["upgrades/v2/bin/simd"])]
     assert list_kinds(history, "placed-whole") == kinds
+
+
+@pytest.mark.parametrize(("at", "dry", "status", "output", "kinds"), [
+    (603, (0,), 0, "", []), (603, (2, 2), 2, "", []), (603, (None,), 2, "", []), (603, (0, 2), 2, "", []),
+    (603, (0, 0), 2, "", ["a dry run exits with 0, and its request with 2"]), (603, (2, 2), 0, "", ["a dry run exits with 2, and its request with 0"]),
+    (603, (0,), 4, "it is a web page", ["a dry run exits with 0, and its request with 4"]), (603, (0,), 4, "it does not run here", []),
+    (600, (2, 2), 0, "", [])])
+def test_dry_run_agrees_unless_a_check_is_named_or_a_block_comes(history, at, dry, status, output, kinds):
+    type_command(history, at, "reboot --to v2 --file /root/simd", status=status, output=output)
+    history.commands[-1].dry_runs = [DryRun(at, one, "not checked: whether the binary runs here") for one in dry]
+    assert list_kinds(history, "dry-run-agrees") == kinds
+
+
+def test_dry_run_places_nothing(history):
+    history.commands = [Command(603, "stagger reboot --to v2 --file /root/simd", status=0, dry_runs=[DryRun(603, 0, "")], placed_dry=["v2/bin/simd"])]
+    assert list_kinds(history, "dry-run-agrees") == ["a dry run has placed its file"]
 
 
 @pytest.mark.parametrize(("withdrawn_at", "kinds"), [(600, ["installed the version of a plan that was withdrawn"]), (895, [])])

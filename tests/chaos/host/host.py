@@ -55,6 +55,7 @@ from .driver_cosmovisor import CosmovisorDriver
 from .driver_docker import DockerDriver, make_id
 from .driver_process import TREE, ProcessDriver
 from .driver_systemd import SystemdDriver
+from .dry_runs import has_dry_run, run_dry, try_before
 from .hooks import Hooks
 from .node import ACTOR_VARIABLE, APP_SETTINGS, Nodes
 from .node_log import NodeLog
@@ -313,8 +314,19 @@ class Host:
     # --- the operator's means ---
 
     async def type(self, line: str, advised: bool = False) -> Command:
-        """Runs a line in the operator's shell."""
+        """Runs a line in the operator's shell. A request is first tried with --dry-run, and once more if only the real one is refused."""
         await wait_until(lambda: self.is_up, COMMAND_PATIENCE_S)
+        copies = list_copies_of_file(line)
+        dry_runs = await try_before(line, self.processes, self.recorder) if has_dry_run(line) else []
+        placed_dry = sorted(list_copies_of_file(line) - copies)
+        await wait_until(lambda: self.is_up, COMMAND_PATIENCE_S)
+        command = await self.run_line(line, advised)
+        if dry_runs and command.refused and dry_runs[-1].status == 0 and self.is_up:
+            dry_runs.append(await run_dry(line, self.processes, self.recorder))
+        command.dry_runs, command.placed_dry = dry_runs, placed_dry
+        return command
+
+    async def run_line(self, line: str, advised: bool) -> Command:
         target = re.search(r"--to[ =]'?([^\s']+)", line)
         command = Command(now(), line, self.history.targets.get(target[1], "") if target else "", advised)
         self.history.commands.append(command)

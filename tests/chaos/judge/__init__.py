@@ -9,6 +9,7 @@ from ..history import History
 from .advice import check_safe_advice
 from .alarm import check_fresh_evidence, check_ok_is_recent
 from .data import check_no_more_rights, check_nothing_lost, check_whole
+from .dry_runs import check_dry_run_agrees
 from .eras import check_same_era
 from .facts import Violation, Violations
 from .group import check_group_keeps
@@ -54,6 +55,7 @@ INVARIANTS: dict[str, Callable[[History], Violations] | None] = {
     "placed-whole": check_placed_whole,
     "plan-owns-request": check_plan_owns_request,
     "can-overrule": check_can_overrule,
+    "dry-run-agrees": check_dry_run_agrees,
     "recovers": check_recovers,
     "replays": check_replays,
     "no-crash": check_no_crash,

@@ -218,3 +218,11 @@ def has_failed_by_accident(case: Case) -> bool:
 def has_missed_blocks_lately(case: Case) -> bool:
     history = case.history
     return history.chain == "cosmos" and not all(block.signed for block in history.find_blocks(case.since - JAIL_WINDOW * BLOCK_S, case.until))
+
+
+def has_situation_changed(case: Case) -> bool:
+    history = case.history
+    changes = [at for run in history.runs for at in (run.at, run.serves_at, run.ended_at)]
+    changes += [at for period in history.agent_runs for at in (period.since, period.until)]
+    changes += [at for at, _ in history.events] + [block.at for block in history.blocks]
+    return any(case.since <= at <= case.until for at in changes)

@@ -75,6 +75,7 @@ EXCUSES = {
     "agent-new": Excuse("the agent has not run for long enough to know", lambda case: case.history.find_agent_start(case.until) > case.since),
     "agent-disturbed": Excuse("the agent was down for a while, or was killed", lambda case: measure_absence(case.history, case.since, case.until) > 0 or
                               case.has_event(Event.AGENT_KILLED, Event.AGENT_KEPT_DOWN, Event.HOST_CRASHED, Event.HOST_BOOTED)),
+    "situation-changed": Excuse("a block, an accident or a start or stop has come between a dry run and its request", when.has_situation_changed),
     "agent-away": Excuse("the agent was down for minutes", lambda case: measure_absence(case.history, case.since, case.until) > ABSENCE_S),
     "host-crashed": Excuse("the host has crashed", after(Event.HOST_CRASHED)),
     "node-killed": Excuse("something else has killed the node", after(Event.NODE_KILLED)),
@@ -130,7 +131,7 @@ EXCUSES = {
 
 
 def hide_agents_words(history: History) -> History:
-    return replace(history, statuses=[], lines=[], messages=[], end_state={}, commands=[replace(command, output="") for command in history.commands])
+    return replace(history, statuses=[], lines=[], messages=[], end_state={}, commands=[replace(command, output="", dry_runs=[]) for command in history.commands])
 
 
 def excuse(history: History, since: float, until: float, *names: str, run: Run | None = None) -> tuple[str, ...]:
