@@ -204,6 +204,7 @@ add_library(stagger_node STATIC
     command/patch.c
     command/options.c
     command/plan_view.c
+    command/prepare_test.c
     command/replay.c
     command/rights.c
     command/rollcall_print.c

@@ -1,21 +1,16 @@
 /* `stagger upgrade prepare`: verifies and installs the plan's binary, or the operator's own, before
  * it is needed. A container image gets the tag under which the upgrade looks for it. */
 #include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/wait.h>
 #include <unistd.h>
 #include <sys/stat.h>
 
-#include "node/base/file.h"
 #include "node/chain/session.h"
 #include "node/command/upgrade.h"
 #include "node/genesis/program.h"
-#include "node/genesis/scratch.h"
 #include "node/base/disk.h"
 #include "node/binary/fetch.h"
 #include "node/binary/plan_image.h"
@@ -23,45 +18,22 @@
 #include "node/binary/resource.h"
 #include "node/home/upgrade_info.h"
 #include "node/driver/binary_command.h"
-#include "node/home/binary_check.h"
 #include "node/upgrade/upgrade.h"
-#include "proto/base/encoding.h"
 #include "node/base/shell.h"
 #include "node/base/rights.h"
 #include "node/binary/plan_info.h"
-#include "proto/base/stranger.h"
 #include "node/home/places.h"
 #include "node/command/checksum.h"
 #include "node/command/dry_run.h"
 #include "node/command/patch.h"
+#include "node/command/prepare.h"
 
 #define COMMAND "upgrade prepare"
 #define NOT_BUILT                                                                                  \
     "whether the sources can be fetched and built: a dry run runs neither git nor the build"
-#define VERSION_MS 20000
 #define PULL_MS (6 * 3600 * 1000)
-#define IMAGE_MAX 256
-#define LOG_PATH_MAX (SCRATCH_MAX + 16)
 #define BUILD_WORDS 100
 #define BUILD_LENGTH (sizeof RESOURCE_DOCKER_BUILD - 1)
-
-struct arguments {
-    const char *name, *file, *image, *checksum, *info, *url, *version; /* NULL: not given */
-    bool recheck, dry_run;
-    uint64_t height; /* 0: not given */
-    bool stays_down;
-    struct query_plan plan;
-    char latest[128]; /* the name of the last upgrade that the chain has applied */
-    struct resource resource;
-    char path[COSMOVISOR_PATH_MAX];
-    char home[2048];  /* of the node */
-    bool is_confined; /* the operator has not accepted the binary */
-    const char *from; /* the image that the plan or the operator specifies */
-    char docker[PROGRAM_PATH_MAX], host[PROGRAM_PATH_MAX], tag[IMAGE_MAX];
-    struct fetch sources; /* the image's sources; url NULL: it is not built */
-    const char *draft;    /* the binary that would replace the one at `path` */
-    struct fetch *binary; /* what a dry run checks */
-};
 
 static void print_progress(const char *line)
 {
@@ -100,7 +72,7 @@ static bool is_node_not_past(struct session *session, uint64_t height)
  * Returns false if the chain cannot be queried. */
 static bool find_plan_to_prepare(struct command_call *call, const struct cosmovisor *tree)
 {
-    struct arguments *args = call->wishes;
+    struct prepare_wishes *args = call->wishes;
     struct height_plan asked = {.height = 0};
     struct session *session = session_open(COMMAND, call->settings, &call->fault);
     if (!session)
@@ -129,7 +101,7 @@ static bool find_plan_to_prepare(struct command_call *call, const struct cosmovi
 static const char *find_upgrade_name(struct command_call *call, const struct cosmovisor *tree,
                                      int *status)
 {
-    struct arguments *args = call->wishes;
+    struct prepare_wishes *args = call->wishes;
     *status = COMMAND_NO_NETWORK;
     if (args->name)
         return args->name;
@@ -155,7 +127,7 @@ static const char *find_upgrade_name(struct command_call *call, const struct cos
 /* Sets the URL and checksum to fetch, from the options or else the plan. The operator's checksum
  * overrides the plan's; "none" counts only if the plan has none. Returns false if there is neither
  * a source nor an installed binary. */
-static bool choose_download_source(struct arguments *args, const struct settings *settings,
+static bool choose_download_source(struct prepare_wishes *args, const struct settings *settings,
                                    struct fetch *fetch, struct fault *fault)
 {
     const char *checksum = args->checksum;
@@ -176,130 +148,13 @@ static bool choose_download_source(struct arguments *args, const struct settings
     return true;
 }
 
-/* --- testing the installed binary --- */
-
-/* Returns whether a binary that has failed in the sandbox would fail outside it too: it is for a
- * different processor, or needs a newer C library. */
-static bool is_failure_certain(int status, const char *words)
-{
-    return (status > 0 && WIFSIGNALED(status) && WTERMSIG(status) == SIGILL) ||
-           (strstr(words, "version `GLIBC_") && strstr(words, "not found"));
-}
-
-/* Prints why the binary could not be tested, and returns COMMAND_DONE: that is no failure. */
-static int report_not_tried(const char *how, const char *why)
-{
-    printf(READY_NOT_TRIED "%s%s\n", how, why);
-    return COMMAND_DONE;
-}
-
-/* Runs `BINARY version` with its output in the file `log` of the temporary folder. Returns whether it
- * has succeeded, and sets *status like program_run_for_status(). */
-static bool run_version_command(const char *path, const char *folder, char log[LOG_PATH_MAX],
-                                int *status, struct fault *fault)
-{
-    const char *const argv[] = {path, "version", NULL};
-    char home[LOG_PATH_MAX];
-    snprintf(log, LOG_PATH_MAX, "%s/said", folder);
-    /* The binary gets a subfolder, so it cannot reach the marker that is needed to remove the
-     * folder. */
-    snprintf(home, sizeof home, "%s/home", folder);
-    *status = 0;
-    return (mkdir(home, S_IRWXU) == 0 || disk_fault(home, fault)) &&
-           program_run_for_status(argv, home, log, VERSION_MS, status, fault);
-}
-
-/* Fails if the binary does. One that only takes too long, as on a busy host, has not shown that it is
- * broken. */
-static int test_draft(struct command_call *call, const char *folder)
-{
-    const struct arguments *args = call->wishes;
-    char log[LOG_PATH_MAX];
-    struct fault fault;
-    int status;
-    if (run_version_command(args->draft, folder, log, &status, &fault) ||
-        status == PROGRAM_TIMED_OUT)
-        return COMMAND_DONE;
-    const char *words = strstr(fault.text, " version failed");
-    return command_fail(call, COMMAND_FAILED, "it does not run here, so nothing was replaced: %s%s",
-                        words ? "its command" : "", words ? words : fault.text);
-}
-
-/* Tests the operator's binary before it replaces one. A failure is printed here. */
-static bool test_before_replacing(void *owner, const char *path, struct fault *fault)
-{
-    struct command_call *call = owner;
-    ((struct arguments *)call->wishes)->draft = path;
-    *fault->text = '\0';
-    return command_scratch(call, test_draft, COMMAND_FAILED) == COMMAND_DONE;
-}
-
-/* Runs `BINARY version` in the temporary folder and prints the result. A binary that the operator
- * has not approved runs in a sandbox, where a failure counts only if the sandbox cannot be its
- * cause. Returns the exit status. */
-static int test_binary(struct command_call *call, const char *folder)
-{
-    const struct arguments *args = call->wishes;
-    char log[LOG_PATH_MAX], line[200];
-    struct fault fault;
-    if (args->is_confined && !program_can_be_confined(args->path, args->home, false, &fault))
-        return report_not_tried("", fault.text);
-    if (args->is_confined)
-        program_confine_binary(args->path);
-    int status;
-    bool runs = run_version_command(args->path, folder, log, &status, &fault);
-    bool is_certain = !runs && is_failure_certain(status, fault.text);
-    if (!runs && args->is_confined)
-        stranger_disarm_text(fault.text);
-    if (!runs && args->is_confined && !is_certain)
-        return report_not_tried("in the sandbox, ", fault.text);
-    if (!runs && status == PROGRAM_TIMED_OUT)
-        return report_not_tried("the host might be busy, and the agent tries it again; ",
-                                fault.text);
-    if (!runs)
-        return command_fail(call, COMMAND_FAILED, "it is in place, but does not run here: %s",
-                            fault.text);
-    disk_read_first_line(log, line, sizeof line);
-    (void)fault_set(&fault, "%s", line); /* removes characters that are unsafe for a terminal */
-    stranger_disarm_text(fault.text);
-    printf(READY_RUNS "%s%s\n", *line ? ": " : "", fault.text);
-    return COMMAND_DONE;
-}
-
-/* Tests the installed binary, and prints its path and SHA-256. Returns the exit status. */
-static int test_and_report_binary(struct command_call *call)
-{
-    const char *path = ((const struct arguments *)call->wishes)->path;
-    uint8_t digest[HASH_SIZE];
-    char text[HEX_TEXT(HASH_SIZE)];
-    printf("%s is in place\n", path);
-    int status = command_scratch(call, test_binary, COMMAND_FAILED);
-    int OPENED fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 || !file_hash(fd, digest, &call->fault)) {
-        (void)(fd < 0 ? disk_fault(path, &call->fault) : fault_within(&call->fault, path));
-        return COMMAND_FAILED;
-    }
-    hex_encode(digest, HASH_SIZE, text);
-    if (binary_lacks_command(path, "pre-upgrade"))
-        puts(READY_NO_PREUPGRADE);
-    if (status == COMMAND_DONE)
-        printf("sha256 %s\n", text);
-    return status;
-}
-
-static uint64_t fingerprint_current_binary(const struct cosmovisor *tree)
-{
-    char path[COSMOVISOR_PATH_MAX];
-    return cosmovisor_binary(tree, NULL, path, NULL) ? disk_fingerprint_file(path) : 0;
-}
-
 /* --- container images --- */
 
 /* Tags the image for the upgrade, and pulls it first only if it is not on this host. Returns the
  * exit status. */
 static int pull_and_tag_image(struct command_call *call, const char *folder)
 {
-    const struct arguments *args = call->wishes;
+    const struct prepare_wishes *args = call->wishes;
     const char *const pull[] = {args->docker, "--host",   args->host, "pull",
                                 "--quiet",    args->from, NULL};
     const char *const tag[] = {args->docker, "--host",  args->host, "tag",
@@ -316,7 +171,7 @@ static int pull_and_tag_image(struct command_call *call, const char *folder)
  * overrule the next one of its name. Returns the exit status. */
 static int pull_plan_image(struct command_call *call, const char *folder)
 {
-    const struct arguments *args = call->wishes;
+    const struct prepare_wishes *args = call->wishes;
     const char *const pull[] = {args->docker, "--host",   args->host, "pull",
                                 "--quiet",    args->from, NULL};
     if (!program_run(pull, folder, PULL_MS, &call->fault))
@@ -341,7 +196,8 @@ static const char *find_dockerfile(const char *before, const char *word)
 /* Runs `docker build` on FOLDER/sources with the arguments of upgrade.build, as if they were typed
  * there: a Dockerfile and a final "." or "./SUB" are in that folder. The client itself runs elsewhere,
  * since it takes settings from its home. The Engine runs the build's steps in containers. */
-static bool run_docker_build(const struct arguments *args, const char *folder, struct fault *fault)
+static bool run_docker_build(const struct prepare_wishes *args, const char *folder,
+                             struct fault *fault)
 {
     const char *argv[BUILD_WORDS + 10] = {args->docker, "--host", args->host,
                                           "build",      "--tag",  args->tag};
@@ -371,7 +227,7 @@ static bool run_docker_build(const struct arguments *args, const char *folder, s
  * status. */
 static int build_image_from_source(struct command_call *call, const char *folder)
 {
-    const struct arguments *args = call->wishes;
+    const struct prepare_wishes *args = call->wishes;
     struct fault fault;
     if (!fetch_sources(&args->sources, folder, &fault) || !run_docker_build(args, folder, &fault))
         return command_fail(call, COMMAND_FAILED, "%.200s: %s",
@@ -382,7 +238,7 @@ static int build_image_from_source(struct command_call *call, const char *folder
 
 /* Sets the repository to build the image from: that of --url and --version, which a caller has read
  * from the plan, or else the plan's own, if it has one. */
-static void choose_image_sources(struct arguments *args, const struct settings *settings)
+static void choose_image_sources(struct prepare_wishes *args, const struct settings *settings)
 {
     const char *checksum = args->checksum;
     bool vouched = checksum && strcmp(checksum, "none") != 0;
@@ -397,7 +253,7 @@ static void choose_image_sources(struct arguments *args, const struct settings *
 }
 
 /* Sets args->resource to the image or the sources that the plan specifies. */
-static bool find_plan_image(struct arguments *args, const struct settings *settings,
+static bool find_plan_image(struct prepare_wishes *args, const struct settings *settings,
                             const char *name, struct fault *fault)
 {
     char quoted[SHELL_TEXT_MAX], image[RUNTIME_TARGET_MAX];
@@ -417,7 +273,7 @@ static bool find_plan_image(struct arguments *args, const struct settings *setti
 /* `source` is the repository from which the image would be built, or NULL. */
 static int print_dry_run_for_image(struct command_call *call, const char *name, const char *source)
 {
-    const struct arguments *args = call->wishes;
+    const struct prepare_wishes *args = call->wishes;
     char place[COSMOVISOR_PATH_MAX];
     text_fit(place, sizeof place, "%s as %s",
              plan_info_redact_url(source ? source : args->from).text, args->tag);
@@ -436,7 +292,7 @@ static int print_dry_run_for_image(struct command_call *call, const char *name, 
 static int prepare_image(struct command_call *call)
 {
     RIGHTS_AS(0); /* for the Engine; nothing here touches the home */
-    struct arguments *args = call->wishes;
+    struct prepare_wishes *args = call->wishes;
     const struct settings *settings = call->settings;
     int status;
     const char *name = find_upgrade_name(call, NULL, &status);
@@ -491,7 +347,7 @@ static int advise_own_file(struct command_call *call, const char *name)
 {
     const struct fault why = call->fault;
     char quoted[SHELL_TEXT_MAX];
-    if (!((const struct arguments *)call->wishes)->file && !strchr(why.text, '`'))
+    if (!((const struct prepare_wishes *)call->wishes)->file && !strchr(why.text, '`'))
         (void)fault_set(&call->fault,
                         "%.250s; `stagger upgrade prepare --name %.70s --file FILE` uses yours",
                         why.text, shell_quote_word(name, quoted));
@@ -502,7 +358,7 @@ static int advise_own_file(struct command_call *call, const char *name)
  * dry run. Returns the exit status. */
 static int fetch_binary(struct command_call *call, const char *scratch)
 {
-    struct arguments *args = call->wishes;
+    struct prepare_wishes *args = call->wishes;
     struct fetch *fetch = args->binary;
     fetch->scratch = scratch;
     if (args->recheck)
@@ -529,7 +385,7 @@ static int rehearse_without_root(struct command_call *call)
  * status. */
 static int run_dry_for_binary(struct command_call *call, bool is_tested)
 {
-    const struct arguments *args = call->wishes;
+    const struct prepare_wishes *args = call->wishes;
     const struct fetch *fetch = args->binary;
     char current[RUNTIME_TARGET_MAX] = "", path[COSMOVISOR_PATH_MAX], place[COSMOVISOR_PATH_MAX],
          test[COSMOVISOR_PATH_MAX];
@@ -558,11 +414,17 @@ static int run_dry_for_binary(struct command_call *call, bool is_tested)
     return COMMAND_DONE;
 }
 
+static uint64_t fingerprint_current_binary(const struct cosmovisor *tree)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    return cosmovisor_binary(tree, NULL, path, NULL) ? disk_fingerprint_file(path) : 0;
+}
+
 /* Installs the binary, and tests it unless it `is_inside` a container, whose libraries it can need.
  * Returns the exit status. */
 static int install_binary(struct command_call *call, bool is_inside)
 {
-    struct arguments *args = call->wishes;
+    struct prepare_wishes *args = call->wishes;
     const struct cosmovisor *tree = args->binary->tree;
     uint64_t before = fingerprint_current_binary(tree);
     int status = fetch_binary(call, NULL);
@@ -577,7 +439,7 @@ static int install_binary(struct command_call *call, bool is_inside)
     if (is_inside)
         print_line(stdout, "%s is in place for the container's cosmovisor, and was not tried",
                    args->path);
-    return is_inside ? COMMAND_DONE : test_and_report_binary(call);
+    return is_inside ? COMMAND_DONE : prepare_test_and_report(call);
 }
 
 /* Finds cosmovisor's folders. A node that a unit or a command starts need not have any, and the fault
@@ -603,7 +465,7 @@ static bool find_tree(struct cosmovisor *tree, const struct settings *settings, 
 /* Finds the folders of a cosmovisor in the node's container, if the operator has a file for them. */
 static bool find_containers_tree(const struct command_call *call, struct cosmovisor *tree)
 {
-    const struct arguments *args = call->wishes;
+    const struct prepare_wishes *args = call->wishes;
     return args->file && runtime_driver(call->settings)->takes_image &&
            cosmovisor_find_in_home(tree, place_home(call->settings));
 }
@@ -611,7 +473,7 @@ static bool find_containers_tree(const struct command_call *call, struct cosmovi
 static bool is_image_wanted(const struct command_call *call)
 {
     struct cosmovisor tree;
-    return ((const struct arguments *)call->wishes)->image ||
+    return ((const struct prepare_wishes *)call->wishes)->image ||
            (runtime_driver(call->settings)->takes_image && !find_containers_tree(call, &tree));
 }
 
@@ -619,7 +481,7 @@ static bool is_image_wanted(const struct command_call *call)
  * Returns the exit status. */
 static int put_version_in_place(struct command_call *call)
 {
-    struct arguments *args = call->wishes;
+    struct prepare_wishes *args = call->wishes;
     struct settings *settings = call->settings;
     struct fault *fault = &call->fault;
     struct cosmovisor tree;
@@ -647,7 +509,7 @@ static int put_version_in_place(struct command_call *call)
         return status;
     if (!choose_download_source(args, settings, &fetch, fault))
         return advise_own_file(call, fetch.name);
-    fetch.test = args->file && !is_inside ? test_before_replacing : NULL;
+    fetch.test = args->file && !is_inside ? prepare_test_replacement : NULL;
     args->binary = &fetch;
     status = args->dry_run ? run_dry_for_binary(call, !is_inside) : install_binary(call, is_inside);
     args->binary = NULL;
@@ -656,7 +518,7 @@ static int put_version_in_place(struct command_call *call)
 
 static int run_upgrade_prepare(struct command_call *call)
 {
-    const struct arguments *args = call->wishes;
+    const struct prepare_wishes *args = call->wishes;
     bool has_source = args->file || args->url || args->image || args->info;
     if (args->height == 0 && args->stays_down)
         return command_fail(call, COMMAND_USAGE, "--stays-down needs --height");
@@ -680,30 +542,30 @@ static int run_upgrade_prepare(struct command_call *call)
 
 static const struct command_option options[] = {
     {"name", "NAME", "the upgrade's name, so that the chain is not asked",
-     offsetof(struct arguments, name), .take = take_filled},
+     offsetof(struct prepare_wishes, name), .take = take_filled},
     {"file", "FILE",
      "your own binary or an archive with it, or its URL; it replaces the present one",
-     offsetof(struct arguments, file), .take = take_filled},
+     offsetof(struct prepare_wishes, file), .take = take_filled},
     {"height", "HEIGHT", "with --name, the halt-height that the validators have agreed on",
-     offsetof(struct arguments, height), .rule = {VALUE_WHOLE, 1, INT64_MAX, NULL}},
+     offsetof(struct prepare_wishes, height), .rule = {VALUE_WHOLE, 1, INT64_MAX, NULL}},
     {"dry-run", NULL,
      "make the same checks and change nothing; print what would be put where, and the agent's steps at the upgrade",
-     .at = offsetof(struct arguments, dry_run)},
+     .at = offsetof(struct prepare_wishes, dry_run)},
     {"stays-down", NULL, "with --height: you have made sure that nothing restarts the node",
-     .at = offsetof(struct arguments, stays_down)},
+     .at = offsetof(struct prepare_wishes, stays_down)},
     {"checksum", "SUM",
      "the checksum that the file must have, as sha256:HEX or a line of sha256sum; `none` accepts a plan that has no checksum",
-     offsetof(struct arguments, checksum), .take = checksum_take_option},
-    {"info", "TEXT", "with --name, the plan's `info`", .at = offsetof(struct arguments, info)},
+     offsetof(struct prepare_wishes, checksum), .take = checksum_take_option},
+    {"info", "TEXT", "with --name, the plan's `info`", .at = offsetof(struct prepare_wishes, info)},
     {"url", "URL", "with --name, where the binary or an archive with it is",
-     offsetof(struct arguments, url), .take = take_filled},
+     offsetof(struct prepare_wishes, url), .take = take_filled},
     {"version", "REF", "with --name, if the URL is a repository: the version to build",
-     offsetof(struct arguments, version), .take = take_filled},
+     offsetof(struct prepare_wishes, version), .take = take_filled},
     {"recheck", NULL,
      "only read the plan's list of binaries again, and remove a download that it has withdrawn",
-     .at = offsetof(struct arguments, recheck)},
+     .at = offsetof(struct prepare_wishes, recheck)},
     {"image", "IMAGE", "a container image, as NAME@sha256:...; for the driver docker",
-     offsetof(struct arguments, image), .take = take_filled},
+     offsetof(struct prepare_wishes, image), .take = take_filled},
     {0}};
 
 static const enum setting settings_used[] = {
@@ -718,7 +580,7 @@ static const enum setting settings_used[] = {
  * cosmovisor's folders. The file of --file is opened before they are dropped. */
 static struct command_needs list_needs(const struct command_call *call)
 {
-    const struct arguments *args = call->wishes;
+    const struct prepare_wishes *args = call->wishes;
     bool is_image = is_image_wanted(call);
     return (struct command_needs){.file = args->file,
                                   .root = is_image || args->height > 0,
@@ -728,8 +590,8 @@ static struct command_needs list_needs(const struct command_call *call)
 }
 
 static const struct command_input input = {
-    options, settings_used, .wishes = sizeof(struct arguments), .rights = COMMAND_AS_HOME_OWNER,
-    .list_needs = list_needs};
+    options, settings_used, .wishes = sizeof(struct prepare_wishes),
+    .rights = COMMAND_AS_HOME_OWNER, .list_needs = list_needs};
 
 const struct command upgrade_prepare = {
     COMMAND,

@@ -12,7 +12,15 @@ from pathlib import Path
 
 import pytest
 
-from tests.cli.test_upgrade_fetch import PROGRAM, QUIET, STAGGER, Server, make_zip, sha256, tar
+from tests.cli.test_upgrade_fetch import (
+    PROGRAM,
+    QUIET,
+    STAGGER,
+    Server,
+    make_zip,
+    sha256,
+    tar,
+)
 from tests.cli.test_upgrade_whole import FIXED, NEEDS_LIBRARY
 
 SUM = sha256(PROGRAM)
