@@ -192,7 +192,7 @@ enum coord_event_kind {
     EVENT_SELF,    /* our validator's state on the chain, as asked for */
     EVENT_NODE,    /* our node's state */
     EVENT_RUNTIME, /* a step of the runtime ended; a REINIT that no turn has asked for means EVENT_UPGRADED. STEP_NONE, not
-                      ok: the node has exited by itself */
+                      ok: the node has exited by itself. STEP_NONE and ok: likewise, but its version is not to blame */
     EVENT_OPERATOR, /* a command; the latest block has been delivered before it */
     EVENT_PLAN,     /* an upgrade is pending, or no longer */
     EVENT_PEERS,    /* what gossip adds up to */
