@@ -363,6 +363,22 @@ static struct docker_next next_undo(const struct docker_seen *seen)
     return clear(false, seen);
 }
 
+/* Returns a clause with what the operator must do so that `docker compose up` leaves the new container alone, or "". */
+static struct fault advise_on_compose(const struct docker_seen *seen)
+{
+    const struct docker_container *now = &seen->node, *before = &seen->previous;
+    bool has_new_hash = strcmp(now->hash, before->hash) != 0;
+    struct fault advice = {""};
+    if (!now->compose || strcmp(now->image_name, before->image_name) == 0)
+        return advice;
+    if (!seen->has_image_hook)
+        (void)fault_set(&advice, "; set `image: %s` in Docker Compose's file%s", now->image_name,
+                        has_new_hash ? "" : ", and use `up --no-recreate`");
+    else if (!has_new_hash)
+        (void)fault_set(&advice, "; use `docker compose up --no-recreate`");
+    return advice;
+}
+
 /* The node is there, or not, and the previous one is what it replaces. */
 static struct docker_next next_create(const struct docker_seen *seen, struct fault *fault)
 {
@@ -383,16 +399,10 @@ static struct docker_next next_create(const struct docker_seen *seen, struct fau
         return node(PAIR_CONNECT);
     if (before->exists && !is_off(before))
         return calm(seen, fault);
-    bool same = strcmp(now->image_name, before->image_name) == 0;
-    bool fits = strcmp(now->hash, before->hash) != 0;
-    (void)fault_set(fault, "the container %s was created again from %s; the old one %s%s%s%s%s%s",
+    (void)fault_set(fault, "the container %s was created again from %s; the old one %s%s%s%s",
                     seen->name, now->image_name, before->exists ? "is " : "was removed",
                     before->exists ? seen->name : "", before->exists ? DOCKER_PREVIOUS : "",
-                    now->compose && !same ? "; set `image: " : "",
-                    now->compose && !same ? now->image_name : "",
-                    !now->compose || same ? ""
-                    : fits                ? "` in Docker Compose's file"
-                           : "` in Docker Compose's file, and use `up --no-recreate`");
+                    advise_on_compose(seen).text);
     return done;
 }
 

@@ -101,6 +101,7 @@ struct docker_seen {
     bool stuck;            /* a container could not be removed in this step */
     bool fixed;            /* the Engine changes no restart policy */
     bool settled;          /* and it has run without a break for a while */
+    bool has_image_hook;   /* the operator's hook tells Compose of a new image */
     /* of a node that is started inside its container */
     bool inside;                 /* it is one, and it is known how */
     bool lost;                   /* it is one, and nobody knows how */

@@ -81,6 +81,18 @@ static bool check_image_is_kept(const struct compose_file *file, char *const *ho
                           "${NODE_IMAGE} there (RUNTIME.md, Docker Compose), then `stagger check`");
 }
 
+bool compose_has_image_hook(const struct settings *settings)
+{
+    const char *command = settings_text(settings, SETTING_HOOKS_POST_START);
+    char **hook = command ? settings_words(command, NULL) : NULL;
+    bool is_found = false;
+    for (size_t i = 0; hook && hook[i] && !is_found; i++)
+        is_found = *hook[i] == '/' && strcmp(strrchr(hook[i], '/') + 1, VARIABLES) == 0 &&
+                   access(hook[i], R_OK | W_OK) == 0;
+    free(hook);
+    return is_found;
+}
+
 enum compose_risk compose_judge_risk(const struct settings *settings, struct fault *why)
 {
     RIGHTS_AS(0);

@@ -1,4 +1,4 @@
-/* Finds out for `stagger check` whether `docker compose up` would undo what the agent installs. */
+/* Finds out whether `docker compose up` would undo what the agent installs. */
 #ifndef STAGGER_NODE_DRIVER_COMPOSE_RISK_H
 #define STAGGER_NODE_DRIVER_COMPOSE_RISK_H
 
@@ -12,5 +12,8 @@ enum compose_risk {
 
 /* Judges the node's container with the rights of the calling user, which should be the agent's. Explains any risk in `why`. */
 enum compose_risk compose_judge_risk(const struct settings *settings, struct fault *why);
+
+/* Returns whether `post_start` is given a project's .env that it can write, like the guide's hook. It asks neither Compose nor the Engine. */
+bool compose_has_image_hook(const struct settings *settings);
 
 #endif

@@ -13,6 +13,7 @@
 
 #include "node/docker/body.h"
 #include "node/driver/binary_command.h"
+#include "node/driver/compose_risk.h"
 #include "node/driver/docker_state.h"
 #include "node/home/places.h"
 #include "node/runtime/compose_hook.h"
@@ -335,6 +336,7 @@ static void decide(struct driver *d)
     if (d->upgrade) /* a node without blocks may be called unhealthy: they tell, not this */
         d->look.seen.node.health = DOCKER_NO_CHECK;
     d->look.seen.settled = has_settled(d);
+    d->look.seen.has_image_hook = d->look.seen.node.compose && compose_has_image_hook(d->settings);
     d->next = docker_next(d->job->step, &d->look.seen, &fault);
     bool starts = d->next.action == PAIR_START || d->next.action == PAIR_BEGIN;
     if (d->next.action != PAIR_WAIT && d->rounds++ > ROUNDS_MAX)

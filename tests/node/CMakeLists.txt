@@ -57,6 +57,7 @@ endif()
 
 stagger_test(test_node_log SOURCES test_node_log.c LIBS stagger_node)
 stagger_test(test_docker SOURCES test_docker.c LIBS stagger_node)
+stagger_test(test_compose_advice SOURCES test_compose_advice.c LIBS stagger_node)
 stagger_test(test_program SOURCES test_program.c LIBS stagger_node)
 stagger_test(test_thread SOURCES test_thread.c LIBS stagger_node)
 stagger_test(test_packages SOURCES test_packages.c LIBS stagger_node)

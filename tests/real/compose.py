@@ -127,6 +127,7 @@ def main() -> None:
         check_up_changes_nothing(host, host.build_image(FIRST), "a rollback")
         cross_upgrade(host, other)
         check_up_changes_nothing(host, host.build_image(SECOND), "an upgrade")
+        assert "set `image:" not in host.read_log()
 
 
 if __name__ == "__main__":
