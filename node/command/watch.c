@@ -33,6 +33,7 @@ struct watch {
     const struct settings *settings;
     struct watch_agents *agents; /* NULL: a network is watched */
     bool has_list;               /* some of them are from a file */
+    struct watch_notes notes;    /* about those files */
     bool text, json;             /* `json` implies `text`: there is no page */
     int status;                  /* of --text */
     char *shown;                 /* the text that is on the terminal */
@@ -69,6 +70,30 @@ static bool is_on_screen(const struct watch *watch)
     return watch->text && !watch->json && isatty(STDOUT_FILENO);
 }
 
+/* Prints the notes about the lists into at most `rows` rows, or only where to find them if they need
+ * more. Clearing the screen has wiped out those on standard error. */
+static void print_list_notes(FILE *out, const struct watch_notes *notes, int columns, int rows)
+{
+    char *text = NULL;
+    size_t size;
+    FILE *draft = open_memstream(&text, &size);
+    bool fits = draft && status_page_fit_terminal(draft, notes->text, columns, rows);
+    if (draft && fclose(draft) == 0 && fits)
+        (void)fputs(text, out);
+    else
+        (void)status_page_fit_terminal(
+            out, "note: the list has doubtful lines; `>/dev/null` names them", columns, rows);
+    free(text);
+}
+
+static uint32_t count_lines(const char *text)
+{
+    uint32_t count = 0;
+    for (; *text; text++)
+        count += *text == '\n';
+    return count;
+}
+
 /* Draws the watched agents on the terminal, if that changes what it shows. */
 static void draw_agents(struct watch *watch)
 {
@@ -79,7 +104,9 @@ static void draw_agents(struct watch *watch)
     if (!out)
         return;
     json_t *rows = watch_agents_list_rows(watch->agents, false);
-    watch_print_screen(rows, window.ws_col - 1U, window.ws_row - 1U, out);
+    print_list_notes(out, &watch->notes, window.ws_col - 1, window.ws_row / 3);
+    uint32_t taken = fflush(out) == 0 ? count_lines(text) : 0;
+    watch_print_screen(rows, window.ws_col - 1U, window.ws_row - 1U - taken, out);
     watch->status =
         watch_agents_are_all_polled(watch->agents) ? watch_print_get_status(rows) : CHECK_UNKNOWN;
     json_decref(rows);
@@ -429,7 +456,7 @@ static bool parse_agent_option(void *at, const char *value, struct fault *fault)
     watch->has_list |= watch_list_is_file_name(value);
     if (!*agents && !(*agents = watch_agents_create()))
         return fault_set(fault, "out of memory");
-    return watch_list_add_argument(*agents, value, fault);
+    return watch_list_add_argument(*agents, value, &watch->notes, fault);
 }
 
 static void free_watched_agents(void *wishes)

@@ -23,6 +23,7 @@
 #define CELL_SEPARATORS ",;|\t"
 #define COLUMNS_MAX 256
 #define LINES_NAMED 8 /* in a note */
+#define NOTE_MAX 512
 
 struct column {
     char separator; /* 0: the list is not a table */
@@ -43,6 +44,7 @@ struct noted_lines {
 /* What is read of a file, and what is left out of it. */
 struct listing {
     struct watch_agents *agents;
+    struct watch_notes *notes;
     struct table table;
     uint32_t line; /* the number of the one that is being read */
     struct noted_lines without_agent, with_more, shifted;
@@ -400,31 +402,34 @@ static bool add_lines(struct listing *listing, char *text, size_t size, struct f
            fault_set(fault, "it lists no agent; expected lines such as 10.0.0.5:26680");
 }
 
-/* Prints a note that names the lines, if there are any. It quotes nothing, since rows have tokens. */
+/* Prints and keeps a note that names the lines, if there are any. It quotes nothing, since rows have
+ * tokens. */
 static void print_note(const char *path, const struct noted_lines *lines, const char *what,
-                       const struct table *table)
+                       const struct listing *listing)
 {
-    char list[LINES_NAMED * 20 + 32] = "";
-    size_t used = 0;
+    char list[LINES_NAMED * 20 + 32] = "", note[NOTE_MAX], shown[NOTE_MAX];
+    size_t used = 0, kept = strlen(listing->notes->text);
+    if (lines->count == 0)
+        return;
     for (uint32_t i = 0; i < lines->count && i < LINES_NAMED; i++)
         used += (size_t)snprintf(list + used, sizeof list - used, "%sline %u", i ? ", " : "",
                                  lines->numbers[i]);
     if (lines->count > LINES_NAMED)
         (void)snprintf(list + used, sizeof list - used, " and %u more", lines->count - LINES_NAMED);
-    if (lines->count > 0)
-        stderr_say("watch", "note: %s: %s: %s column %u", text_brief(path).text, list, what,
-                   table->agents.number + 1);
+    text_fit(note, sizeof note, "note: %s: %s: %s column %u", text_brief(path).text, list, what,
+             listing->table.agents.number + 1);
+    stderr_say("watch", "%s", note);
+    (void)snprintf(listing->notes->text + kept, sizeof listing->notes->text - kept, "%s\n",
+                   text_shown(note, shown, sizeof shown));
 }
 
 static void print_notes(const char *path, const struct listing *listing)
 {
-    print_note(path, &listing->without_agent, "left out, since there is no address in",
-               &listing->table);
+    print_note(path, &listing->without_agent, "left out, since there is no address in", listing);
     print_note(path, &listing->with_more, "an address is left out, since agents are read only from",
-               &listing->table);
+               listing);
     print_note(path, &listing->shifted,
-               "there are more cells than headings, so several addresses are taken for",
-               &listing->table);
+               "there are more cells than headings, so several addresses are taken for", listing);
 }
 
 bool watch_list_is_file_name(const char *argument)
@@ -442,11 +447,12 @@ bool watch_list_is_file_name(const char *argument)
     return false;
 }
 
-bool watch_list_add_argument(struct watch_agents *agents, const char *argument, struct fault *fault)
+bool watch_list_add_argument(struct watch_agents *agents, const char *argument,
+                             struct watch_notes *notes, struct fault *fault)
 {
     char error[INPUT_ERROR_MAX], *text = NULL;
     size_t size;
-    struct listing listing = {.agents = agents};
+    struct listing listing = {.agents = agents, .notes = notes};
     if (!watch_list_is_file_name(argument))
         return watch_agents_add(agents, argument, fault);
     const char *path = strcmp(argument, "-") == 0 ? "/dev/stdin" : argument;

@@ -206,6 +206,13 @@ class Terminal(Case):
             self.assertLess(max(sum(1 + (unicodedata.east_asian_width(c) == "W") for c in line) for line in picture), columns)
             self.assertNotIn("\033", "".join(picture))
 
+    def test_the_notes_about_the_list_stay_on_the_screen(self):
+        self.file.write_text(f"Name,Agent\nanna,{self.mocks.add(answer('anna'))}\nspare,\n")
+        for rows, note in (24, "line 3: left out, since there is no address in column 2"), (5, "note: the list has doubtful lines"):
+            lines = Screen(self, 60, rows, *PATIENT, "--agent", self.file).shows("1 well")
+            self.assertIn(note, " ".join(" ".join(lines).split()))
+            self.assertLess(len(lines), rows)
+
     def test_no_column_is_empty_while_a_name_or_a_problem_is_cut(self):
         name, chain, problem = "validator-frankfurt-main-01", "a-rather-long-chain-7", "its node is down: " + "a word " * 30 + "the reason"
         url = self.mocks.add(answer(name, concern("critical", problem)) | {"chain_id": chain, "trial": {"version": "v1.5.2"}})
