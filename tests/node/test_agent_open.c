@@ -28,6 +28,15 @@ static void expect_ok_to_stop_answer(bool yes, const char *code, const char *par
     json_decref(object);
 }
 
+/* Asks `status`, and asserts that it knows no time for the turn, for this reason. */
+static void expect_no_estimate(const char *reason)
+{
+    json_t *status = desk_ask("{\"command\":\"status\"}\n");
+    assert_true(json_is_false(desk_at(status, "estimate", "known")));
+    assert_string_equal(desk_text_in(desk_at(status, "estimate", NULL), "from"), reason);
+    json_decref(status);
+}
+
 static void a_young_chain_has_no_turns_yet(void **state)
 {
     (void)state;
@@ -46,6 +55,7 @@ static void a_young_chain_has_no_turns_yet(void **state)
     assert_string_equal(desk_text_in(object, "state"), "WAITING");
     assert_string_equal(desk_text_in(desk_at(object, "why", NULL), "code"), "no-draw");
     json_decref(object);
+    expect_no_estimate("the first turns have not been drawn yet");
 }
 
 static void a_pause_is_over_when_the_node_is_started(void **state)
@@ -85,6 +95,8 @@ static void no_stop_while_another_is_down(void **state)
         expect_ok_to_stop_answer(false, "others-away", "is down");
         desk_blocks(4);
     }
+    json_decref(desk_ask("{\"command\":\"pause\",\"reason\":\"a disk\"}\n"));
+    expect_no_estimate("too much voting power is down");
 }
 
 /* A node that has reached an upgrade's height is stopped without a permit, because the chain waits
