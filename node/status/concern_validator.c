@@ -19,6 +19,7 @@
 #define RATE_BLOCKS 24  /* fewer blocks than these show no rate */
 #define MISSED_SHARE 10 /* missing one in so many of the view's blocks is reported, */
 #define MISSED_LATELY 8 /* if one of so many latest blocks is among them */
+#define VOTING_LAG 3    /* a node that is more blocks behind votes too late for the chain */
 #define RETURN_MS 60000
 #define MINUTE_MS 60000
 #define OUTRANKED_NEWS_MS 3600000
@@ -40,7 +41,9 @@ static struct advice explain_missing_signatures(const struct agent *agent, bool 
     const struct feed_own *own = agent_get_own_node(agent);
     const struct advice log = remedy_advise_log(agent->settings);
     uint64_t head = guard_chain_height(agent);
-    bool is_behind = own->ours && own->latest.n + CONCERN_BEHIND_BLOCKS < head;
+    /* A small lag is enough to cost every signature, and a restart would only add to it. */
+    uint64_t most = at_all && !guard_is_node_stalled(agent) ? VOTING_LAG : CONCERN_BEHIND_BLOCKS;
+    bool is_behind = own->ours && own->latest.n + most < head;
     struct advice why = {.remedy = shell_has_command(&mend.remedy) && !is_behind ? mend.remedy
                                                                                  : log.remedy};
     char peers[STATUS_PEERS_MAX];
