@@ -297,9 +297,10 @@ class Commands(unittest.TestCase):
         self.assertEqual(self.place.status()["held"], False)
 
     def test_pause_by_force(self):
+        logged = len(self.place.said())
         done = self.good("pause", "--reason", "smoke", "--force", "--wait")
         self.assertIn("without a permit", done.out)
-        if "-> permit" not in done.out:  # it came too late for its epoch, and was asked for again with a permit
+        if "-> permit" not in self.place.said()[logged:]:  # it came too late for its epoch, and was asked for again with a permit
             self.assertEqual(self.place.status()["forced"], True)
         self.good("unpause", "--wait")
 
