@@ -110,26 +110,31 @@ static bool folders_make(const struct devnet_dir *dir, struct fault *fault)
            devnet_make_folder(devnet_dir_file(dir, "agents", path), fault);
 }
 
-/* Returns whether the devnet begins with a past. One whose nodes or pace someone has chosen is for
- * an experiment, and begins at height 1. */
+/* Returns whether the devnet begins with a past. One whose nodes, keys or pace someone has chosen
+ * is for an experiment, and begins at height 1. */
 static bool wants_past(const struct devnet_dir *dir, const struct devnet_options *options)
 {
     const bool *given = options->given;
     return dir->genesis.kind == CHAIN_OPEN && !given[OPTION_VALIDATORS] &&
            !given[OPTION_BLOCK_TIME] && !given[OPTION_EMPTY_BLOCKS] &&
-           !given[OPTION_EXTERNAL_NODES];
+           !given[OPTION_EXTERNAL_NODES] && !given[OPTION_SEED];
+}
+
+static const char *choose_chain_id(const struct devnet_dir *dir,
+                                   const struct devnet_options *options,
+                                   char usual[HEADER_CHAIN_ID_MAX])
+{
+    (void)snprintf(usual, HEADER_CHAIN_ID_MAX, "%s-devnet-1", dir->driver->name);
+    return options->text[OPTION_CHAIN_ID] ? options->text[OPTION_CHAIN_ID] : usual;
 }
 
 static bool genesis_write(const struct devnet_dir *dir, const struct devnet_options *options,
                           const struct devnet_seat *seats, struct fault *fault)
 {
-    char path[DEVNET_PATH_MAX];
-    const char *chain_id = options->text[OPTION_CHAIN_ID];
-    char usual[HEADER_CHAIN_ID_MAX];
-    (void)snprintf(usual, sizeof usual, "%s-devnet-1", dir->driver->name);
+    char path[DEVNET_PATH_MAX], usual[HEADER_CHAIN_ID_MAX];
     struct devnet_plan plan = {
         .driver = dir->driver,
-        .chain_id = chain_id ? chain_id : usual,
+        .chain_id = choose_chain_id(dir, options, usual),
         .time_ms = zclock_time(),
         .min_validators = options->number[OPTION_MIN_VALIDATORS],
         .proposal_s = options->number[OPTION_PROPOSAL_TIME] / 1000,
@@ -170,13 +175,24 @@ static void dir_fill(struct devnet_dir *dir, const struct devnet_options *option
     dir->seed = number[OPTION_SEED];
 }
 
-static bool seats_make(struct devnet_dir *dir, struct devnet_seat *seats, struct fault *fault)
+static bool make_keys(const struct devnet_dir *dir, const struct devnet_options *options,
+                      struct devnet_seat *seats, struct fault *fault)
+{
+    char usual[HEADER_CHAIN_ID_MAX];
+    for (uint32_t i = 0; i < devnet_count_nodes(dir); i++)
+        if (!devnet_seat_make(&seats[i], i, dir->seeded, dir->seed, fault))
+            return false;
+    return !wants_past(dir, options) ||
+           devnet_past_choose_keys(dir, choose_chain_id(dir, options, usual), seats, fault);
+}
+
+static bool write_seats(struct devnet_dir *dir, const struct devnet_seat *seats,
+                        struct fault *fault)
 {
     char home[DEVNET_PATH_MAX];
     for (uint32_t i = 0; i < devnet_count_nodes(dir); i++) {
         bool is_validator = i < dir->genesis.count;
-        if (!devnet_seat_make(&seats[i], i, dir->seeded, dir->seed, fault) ||
-            !devnet_home_folders(devnet_node_file(dir, i, "", home), fault) ||
+        if (!devnet_home_folders(devnet_node_file(dir, i, "", home), fault) ||
             !devnet_seat_write(&seats[i], home, is_validator, fault))
             return false;
         if (is_validator)
@@ -201,8 +217,8 @@ bool devnet_make(const char *path, const struct devnet_options *options, uint16_
     dir.genesis.validators = array_new(dir.genesis.count, sizeof *dir.genesis.validators);
     dir.node_ids = array_new(count, sizeof *dir.node_ids);
     bool good = folders_make(&dir, fault) && socket_choose(&dir, fault) &&
-                seats_make(&dir, seats, fault) && genesis_write(&dir, options, seats, fault) &&
-                devnet_settings_write(&dir, fault);
+                make_keys(&dir, options, seats, fault) && write_seats(&dir, seats, fault) &&
+                genesis_write(&dir, options, seats, fault) && devnet_settings_write(&dir, fault);
     for (uint32_t i = 0; i < count; i++)
         devnet_seat_clear(&seats[i]);
     free(seats);

@@ -1,4 +1,5 @@
 """Types the README's six tasks as they are printed, on the devnet that it sets up and on a Cosmos one."""
+import json
 import os
 import re
 import subprocess
@@ -30,6 +31,8 @@ def type_tasks(folder, chain):
     print(done.stdout)
     assert ("no key is imported" in done.stdout) == (chain == "cosmos"), done.stdout
     assert "too much voting power" not in done.stdout
+    genesis = json.loads((folder / "mynet/genesis.json").read_text())
+    assert (genesis.get("initial_height") == "512") == (chain == "cosmos")
     assert re.search(r"(?s)version v2\n.*blocks to catch up.*version genesis\n", done.stdout), done.stdout
     assert not re.search(r"\b(IDLE|JOINING|WAITING|OFFLINE|SYNCING|SETTLING|DONE)\b", done.stdout)
     assert (folder / "mynet/node/0/cosmovisor/upgrades/v3/bin/noded").exists()
