@@ -8,12 +8,16 @@
 #include <errno.h>
 #include <linux/posix_acl.h>
 #include <linux/posix_acl_xattr.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "node/base/shell.h"
+
 #define LIST "system.posix_acl_access"
-#define ENTRIES_MAX 64 /* a longer list is not one of a few */
+#define PATH_SHOWN_MAX 120 /* a fault also has to hold the setting and its place */
+#define ENTRIES_MAX 64     /* a longer list is not one of a few */
 
 /* Returns the mask of an access list, which limits the rights of named users and groups; all bits
  * if it has none. */
@@ -56,9 +60,22 @@ static bool is_file_private(int fd, const struct stat *about)
     return true;
 }
 
+/* Writes the path of an open file as a word for a shell, and returns that. It is a placeholder if the path is unknown or too long. */
+static const char *write_path_word(int fd, char word[SHELL_TEXT_MAX])
+{
+    char link[32], path[PATH_SHOWN_MAX + 1];
+    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    const ssize_t length = readlink(link, path, sizeof path);
+    if (length <= 0 || length > PATH_SHOWN_MAX || *path != '/')
+        return "PATH";
+    path[length] = '\0';
+    return shell_quote_word(path, word);
+}
+
 bool readers_check(int fd, enum readers_of what, struct stat *about, struct fault *fault)
 {
     const char *mode = what == READERS_OF_FOLDER ? "700" : "600";
+    char word[SHELL_TEXT_MAX];
     if (fstat(fd, about) != 0)
         return fault_set(fault, "cannot be read: %s", strerror(errno));
     if (what != READERS_OF_FOLDER && !S_ISREG(about->st_mode) &&
@@ -66,7 +83,7 @@ bool readers_check(int fd, enum readers_of what, struct stat *about, struct faul
         return fault_set(fault, "is not a file");
     return is_file_private(fd, about) ||
            fault_set(fault,
-                     "others can read it or write to it (mode %04o); expected 0%s: `chmod %s` it "
+                     "others can read it or write to it (mode %04o); expected 0%s: `chmod %s %s`, "
                      "and consider who can have a copy",
-                     (unsigned)about->st_mode & 07777u, mode, mode);
+                     (unsigned)about->st_mode & 07777u, mode, mode, write_path_word(fd, word));
 }

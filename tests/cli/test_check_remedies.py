@@ -24,7 +24,7 @@ class Row(NamedTuple):
     topic: str
     result: str
     says: str
-    # It can return the work that the line asks of a person before its command is typed, or the file that the command is for.
+    # It can return the work that the line asks of a person before its command is typed, or the file for which the command has the placeholder FILE.
     breaks: Callable
 
 
@@ -109,7 +109,6 @@ def hook_is_missing(host):
 @row("rights", "FAILED", "agent.dir.*chmod")
 def agents_folder_is_open(host):
     host.agent.dir.chmod(0o755)
-    return host.agent.dir
 
 
 @row("agent", "FAILED", "no agent is running")
@@ -139,7 +138,6 @@ def peers_are_gone(host):
 @row("key", "FAILED", "account.key_file.*chmod")
 def account_key_is_open(host):
     (host.home / "account.key").chmod(0o644)
-    return host.home / "account.key"
 
 
 @row("backup", "FAILED", "process.backup_dir")
@@ -223,7 +221,7 @@ def test_a_line_fails_and_its_remedy_helps(host, one):
     text = host.await_line(one.topic, one.result, one.says)
     command = re.search("`(.*?)`", text)[1]
     if isinstance(work, Path):
-        command = command.replace("FILE", str(work)) if "FILE" in command else f"{command} {work}"
+        command = command.replace("FILE", str(work))
     elif work:
         work()
     if not (callable(work) and command.startswith(("stagger run", "stagger setup"))):  # the work has done what these would
