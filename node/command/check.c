@@ -158,6 +158,11 @@ static void describe_key(struct host_check *check, const struct settings *settin
                     "that of validator %.8s; a remote signer holds it, and the agent does not "
                     "watch whether it signs elsewhere",
                     address);
+    else if (*address && !check->running.answer)
+        add_finding(check, TOPIC_KEY, RESULT_UNKNOWN,
+                    "not checked whether the key of validator %.8s signs elsewhere: if the agent "
+                    "is of an earlier release, restart it, then `stagger check`",
+                    address);
     else if (*address &&
              (!json_object_get(status, "head") || !in_bool(check->running.answer, "key_watched")))
         add_finding(check, TOPIC_KEY, RESULT_UNKNOWN,
@@ -239,6 +244,12 @@ static void check_node(struct host_check *check, struct settings *settings, cons
 {
     struct fault fault;
     struct reply_status node;
+    if (running_withholds_setting(&check->running, "chain", "node")) {
+        add_finding(check, TOPIC_NODE, RESULT_UNKNOWN,
+                    "not checked, as the agent's chain.node has a secret that this command lacks: "
+                    "`stagger status` shows what the agent sees");
+        return;
+    }
     struct session *session = session_open_any(COMMAND, settings, &fault);
     json_t *result = session ? session_call(session, "status", NULL, 0, NULL, &fault) : NULL;
     if (result && reply_status(result, &node, &fault)) {

@@ -51,7 +51,9 @@ void check_receivers(struct finding *finding, const struct settings *settings,
     const json_t *loaded =
         running->settings ? json_object_get(running->answer, "receivers") : present;
     for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++) {
-        const char *name = receiver_type_names[type], *fingerprint = in_text(present, name);
+        const char *name = receiver_type_names[type];
+        const char *fingerprint =
+            in_text(running_withholds_setting(running, "notify", name) ? loaded : present, name);
         if (strcmp(fingerprint, in_text(loaded, name)) != 0)
             finding_add(finding, RESULT_WARNING,
                         "the agent has not loaded the change in the file of notify.%s: %s", name,

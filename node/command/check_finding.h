@@ -50,6 +50,10 @@ struct running_agent {
 void running_ask_agent(struct running_agent *running, const struct settings *settings);
 void running_clear(struct running_agent *running);
 
+/* Returns whether the settings in force have only a stand-in for a secret, in a setting whose key begins with `key`. */
+bool running_withholds_setting(const struct running_agent *running, const char *section,
+                               const char *key);
+
 /* Makes this process work where the agent does. Returns false, and forgets the agent's settings, if this process has more rights
  * than the agent: they name programs to run. */
 bool running_adopt_settings(struct running_agent *running);

@@ -34,13 +34,21 @@ void running_ask_agent(struct running_agent *running, const struct settings *set
         running_clear(running);
         return;
     }
-    const json_t *snapshot = json_object_get(running->answer, "settings");
+    json_t *snapshot = json_object_get(running->answer, "settings");
+    settings_complete_snapshot(snapshot, settings);
     running->user = listener.uid;
     running->pid = listener.pid;
     running->settings = settings_create();
     if (!snapshot ||
         !settings_apply_snapshot(running->settings, snapshot, SETTING_FROM_DEFAULT, &unused))
         settings_destroy(&running->settings);
+}
+
+bool running_withholds_setting(const struct running_agent *running, const char *section,
+                               const char *key)
+{
+    return running->settings && settings_snapshot_has_stand_in(
+                                    json_object_get(running->answer, "settings"), section, key);
 }
 
 void running_clear(struct running_agent *running)

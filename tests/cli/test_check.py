@@ -75,6 +75,9 @@ def test_a_running_agent():
         good = {line["topic"] for line in report["checks"] if line["result"] == "ok"}
         assert good >= {"peers", "key", "backup", "group", "upgrade", "files", "toml"} and "alerts" not in good, report
         assert report["counts"]["ok"] == len(good) and sum(report["counts"].values()) == len(TOPICS)
+        assert not re.search("not checked|has not loaded", report["checks"][0]["text"]), report
+        answer = json.dumps(agent.talk("check"))
+        assert "hooks.pre_stop" in answer and "chain.others" in answer and SECRET not in answer
 
         world.run(0, "stagger reboot --now --wait")
         world.run(0, f"stagger pause --reason {SECRET}")
