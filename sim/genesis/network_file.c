@@ -2,6 +2,7 @@
 #define _GNU_SOURCE /* memmem */
 #include "sim/genesis/network_file.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -159,28 +160,38 @@ static json_t *parse_json_documents(const char *text, size_t size, char error[IN
     return documents;
 }
 
-/* Removes single zero bytes, as in a name, and those that pad the end: all after one would be left
- * out. Fails if several in a row stand before further text, where they can have replaced rows. */
-static bool remove_zero_bytes(char *text, size_t *size, char error[INPUT_ERROR_MAX])
+/* Removes zero bytes, since all text after one would be left out. Several in a row can have replaced
+ * rows, unless they pad the end. If the line goes on after them, it is emptied and added to the
+ * reading, as its two parts can be of different rows. Returns the first line with such a gap, or 0. */
+static uint32_t remove_zero_bytes(char *text, size_t *size, struct network_reading *reading)
 {
-    size_t kept = 0, zeros = 0, line = 1;
-    for (size_t i = 0; i < *size; i++) {
-        if (text[i] && text[i] != '\n' && zeros > 1)
-            return input_fail(
-                error,
-                "line %zu: it has zero bytes (NUL) in place of text, so it is damaged; save it again",
-                line);
-        if (!text[i]) {
-            zeros++;
-            continue;
+    size_t kept = 0, end = *size;
+    uint32_t first_gap = 0;
+    while (end > 0 && (!text[end - 1] || text[end - 1] == '\n'))
+        end--;
+    uint32_t line = 1;
+    for (size_t at = 0; at < *size; at++, line++) {
+        size_t start = kept, zeros = 0;
+        bool is_spliced = false;
+        for (; at < *size && text[at] != '\n'; at++) {
+            is_spliced = is_spliced || (text[at] && zeros > 1);
+            zeros = text[at] ? 0 : zeros + 1;
+            if (zeros > 1 && at < end && !first_gap)
+                first_gap = line;
+            if (text[at])
+                text[kept++] = text[at];
         }
-        zeros = text[i] == '\n' && zeros > 1 ? zeros : 0;
-        line += text[i] == '\n' && zeros == 0;
-        text[kept++] = text[i];
+        if (is_spliced) {
+            text[kept] = '\0';
+            reading_leave_out(reading, line, text + start, "damaged by zero bytes");
+            kept = start;
+        }
+        if (at < *size)
+            text[kept++] = '\n';
     }
     text[kept] = '\0';
     *size = kept;
-    return true;
+    return first_gap;
 }
 
 /* Parses a list of validators in JSON, YAML or a table. It can modify the text. */
@@ -257,7 +268,20 @@ static bool read_validator_list(const struct file_job *job, int descriptor, stru
     bool good = input_text(path, ROWS_FILE_MAX, false, &text, &size, why);
     if (good) {
         text = convert_to_utf8(text, &size);
-        good = remove_zero_bytes(text, &size, why) && parse_validator_list(text, size, job, why);
+        uint32_t gap = remove_zero_bytes(text, &size, job->reading);
+        if (gap)
+            reading_add_doubt(
+                job->reading,
+                "line %" PRIu32
+                " has zero bytes (NUL) in place of text, so validators can be missing; save the file again",
+                gap);
+        good = parse_validator_list(text, size, job, why);
+        if (!good && gap)
+            (void)input_fail(
+                why,
+                "line %" PRIu32
+                ": it has zero bytes (NUL) in place of text, so it is damaged; save it again",
+                gap);
         free(text);
     }
     return good || fault_set(fault, "%s: %s", text_brief(job->path).text, why);

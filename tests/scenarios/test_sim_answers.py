@@ -77,7 +77,11 @@ class Answers(unittest.TestCase):
         for plain, saved in ((listed, f"```json\n{listed}\n```\n"), (listed, f"// today\n/* by\nhand */\n{listed}\n# end\n"), (table, table.replace("v7", "v\x007"))):
             expected, found = (simulate_rows("--genesis", write_file("set", text), "--upgrade", "switch")[0] for text in (plain, saved))
             self.assertEqual(found | {"wall_s": 0}, expected | {"wall_s": 0})
-        self.assertIn("line 9: it has zero bytes", run_simulator("--genesis", write_file("set", table.replace("v7,27", "\0" * 5)), status=1).stderr)
+        for gap, members in (("v7,27", 19), ("7\nv8,", 18)):
+            path = write_file("set", table.replace(gap, "\0" * 5))
+            self.assertEqual(simulate_rows("--genesis", path, "--upgrade", "switch")[0]["members"], members)
+            done = run_simulator("--genesis", path, "--upgrade", "switch")
+            self.assertIn("line 9 has zero bytes", " ".join((done.stdout + done.stderr).split()))
 
     def test_options_of_kira_still_work_with_any_genesis(self):
         write_file("p.json", make_genesis_text([10, 11, 12] * 7, staking={}))
