@@ -480,7 +480,7 @@ bool setup_rehearse_writing(struct setup *setup, struct fault *fault)
     setup->config_user = choose_config_owner(setup);
     setup_add_line(
         setup->notes,
-        "not checked: whether the files can be written, and whether the agent's user can work with them: a dry run writes none, and does not run the node's binary");
+        "not checked: whether the files can be written, whether they pass `stagger run --check-config` as the agent's user, and whether the validator belongs to the account: a dry run writes no file, and does not run the node's binary");
     return check_right_to_write(setup, fault) &&
            (!setup->import || !settings_need_account(setup->after) ||
             (locate_imported_key(setup, &place, fault) &&
