@@ -237,10 +237,14 @@ static void tell_falls(struct agent *agent)
                                                      .runtime = {STEP_NONE, is_excused}});
 }
 
-/* A plan whose time comes, or has come: what becomes of it is known soon. */
+/* Returns whether a plan's time comes or has come, or the chain has passed its height. What becomes
+ * of the plan is then known soon. */
 static bool is_due(const struct agent *agent)
 {
     const struct coord_plan *plan = &agent->core.plan;
+    const struct query_plan *next = &agent_facts(agent)->next;
+    if (next->present && next->height > 0 && agent->core.head.n > (uint64_t)next->height)
+        return true;
     return plan->pending && instant_since(plan->upgrade_time, agent_now()) < PLAN_MS;
 }
 

@@ -361,11 +361,14 @@ static void print_upgrade(FILE *out, const json_t *status_json)
     const char *time = in_text(plan, "upgrade_time"); /* these strings sort by time */
     const char *detail = strstr(in_text(upgrade, "text"), ": ");
     const char *due = "";
+    /* On a Cosmos SDK chain the agent has no account, and does not know how the validator has voted. */
+    bool has_vote =
+        !is_follower(status_json) && !json_is_null(json_object_get(status_json, "account"));
     if (*time)
         due = strcmp(time, in_text(status_json, "head_time")) > 0 ? ", at " : ", due since ";
     if (json_is_object(upgrade) && !(detail && is_in_concerns(status_json, detail)))
         print_upgrade_text(out, status_json, upgrade);
-    else if (!json_is_object(upgrade) && json_is_object(plan) && is_follower(status_json))
+    else if (!json_is_object(upgrade) && json_is_object(plan) && !has_vote)
         print_labeled_line(out, "upgrade", "pending%s%s", due, time);
     else if (!json_is_object(upgrade) && json_is_object(plan))
         print_labeled_line(out, "upgrade", "pending%s%s; %s", due, time,

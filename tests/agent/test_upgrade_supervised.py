@@ -98,6 +98,16 @@ class Scripted(unittest.TestCase):
 
 
 class Switch(Scripted):
+    def test_a_plan_is_forgotten_soon_after_its_height(self):
+        """The agent's next regular question about the plan would come 30 s after its start."""
+        self.bring(NEW)
+        self.schedule()
+        self.agent.start().until(lambda status: status.get("plan"), "the agent has the plan")
+        self.cross()
+        self.assert_upgraded()
+        poll(lambda: json.loads(self.agent.command("status", "--json")[1])["plan"] is None, "status shows no plan", 7, 0.5)
+        self.assertRegex(self.agent.command("upgrade", "history")[1], rf"{NEW} +PASS")
+
     def test_the_agent_is_killed_in_each_hook(self):
         self.agent.write(command__program=self.folder / "program", **{f"hooks__{hook}": f"{self.folder}/kill-once {hook}" for hook in HOOKS})
         self.bring(NEW)

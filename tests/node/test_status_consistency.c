@@ -478,6 +478,20 @@ static void node_that_is_down_is_not_called_signing(void **state)
     desk_end(state);
 }
 
+/* An agent without an account cannot know how its validator has voted. */
+static void pending_plan_claims_no_vote_without_an_account(void **state)
+{
+    assert_int_equal(desk_begin_open(state), 0);
+    json_t *status = agent_status(desk_agent);
+    json_object_set_new(status, "account", json_null());
+    json_object_set_new(status, "plan", json_pack("{s:b}", "voted_yes", true));
+    char *page = print_to_text(status_page, status);
+    assert_non_null(strstr(page, "\nupgrade    pending\n"));
+    free(page);
+    json_decref(status);
+    desk_end(state);
+}
+
 /* A terminal cuts no line while the whole text fits, and otherwise its caller is told. */
 static void long_line_is_cut_only_without_room(void **state)
 {
@@ -512,6 +526,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(waiting_step_blames_only_a_real_upgrade),
         cmocka_unit_test(node_that_is_down_is_not_called_signing),
+        cmocka_unit_test(pending_plan_claims_no_vote_without_an_account),
         cmocka_unit_test(long_line_is_cut_only_without_room),
         cmocka_unit_test(quoted_line_loses_only_the_programs_folders),
         cmocka_unit_test(no_two_lines_contradict_each_other),

@@ -56,7 +56,7 @@ class Scenario:
     def expect_upgraded(self, name: str, height: int) -> None:
         wait_until(lambda: self.net.head() > height, "the chain continues")
         self.expect_working(name)
-        self.operator.wait_status(lambda status: status["upgrade"] is None, "the upgrade is over")
+        self.operator.wait_status(lambda status: status["upgrade"] is None and status["plan"] is None, "the upgrade is over")
         assert re.search(rf"{name} +PASS +block {height}", self.operator.type("stagger upgrade history"))
 
     def upgrade_others(self, binary: Path, halt_line: str) -> None:
