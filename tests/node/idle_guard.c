@@ -23,6 +23,11 @@ bool guard_explain_exit(struct agent *a)
     return true;
 }
 
+void guard_forget_failure_cause(struct agent *a)
+{
+    (void)a;
+}
+
 void guard_poll_signing_state(struct agent *a, bool at_once)
 {
     (void)a, (void)at_once;
