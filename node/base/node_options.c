@@ -155,11 +155,14 @@ static bool is_within(const char *path, const char *folder)
     return length > 0 && strncmp(path, folder, length) == 0 && path[length] == '/';
 }
 
-/* Notes the folder of the databases or the WAL, if this open file of a process shows it. */
+/* Notes the folder of the databases or the WAL, if this open file of a process shows it. No node
+ * runs in a backup, whose files are open in a process that copies them. */
 static void note_open_file(const char *path, struct node_open_files *files)
 {
     static const char lock[] = "/blockstore.db/LOCK";
     const char *store = strstr(path, "/blockstore.db"), *slash = strrchr(path, '/');
+    if (strstr(path, "/data-backup-"))
+        return;
     if (store)
         snprintf(files->databases, sizeof files->databases, "%.*s", (int)(store - path), path);
     else if (slash && strcmp(slash, "/wal") == 0)
@@ -221,7 +224,8 @@ static bool is_process_believed(pid_t pid, const char *home, const struct node_o
            (is_user_of_home(user, home) || (files->is_of_home && (user == 0 || user == geteuid())));
 }
 
-/* Records the options of a process if it is this home's node. Of a different user's process, only the command line can be read. */
+/* Records the options of a process if it is this home's node. Of a different user's process, only the command line can be read.
+ * This process is never the node, although it has the node's files open during a backup. */
 static void read_process_options(const char *pid, const char *home, struct words *args,
                                  struct words *more)
 {
@@ -229,7 +233,7 @@ static void read_process_options(const char *pid, const char *home, struct words
     struct node_open_files files;
     const pid_t number = (pid_t)strtol(pid, NULL, 10);
     snprintf(process, sizeof process, "/proc/%.20s", pid);
-    if (!read_proc_words(pid, "cmdline", args) ||
+    if (number == getpid() || !read_proc_words(pid, "cmdline", args) ||
         (!node_options_read_open_files(process, home, &files) &&
          !identity_looks_like_node(number)) ||
         !is_process_believed(number, home, &files))

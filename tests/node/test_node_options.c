@@ -117,6 +117,32 @@ static void options_come_from_running_node(void **state)
     assert_node_option("db_dir", other);
 }
 
+/* Creates the file `name` in the new folder `folder` of the home, and returns it open. */
+static int open_in_new_folder(const char *folder, const char *name)
+{
+    char path[400];
+    snprintf(path, sizeof path, "%s/%s", home, folder);
+    assert_int_equal(mkdir(path, 0700), 0);
+    snprintf(path, sizeof path, "%s/%s/%s", home, folder, name);
+    int file = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    assert_true(file >= 0);
+    return file;
+}
+
+/* A process that makes a backup has the databases' lock and the copy of the WAL open. */
+static void backup_is_not_taken_for_the_node(void **state)
+{
+    struct node_open_files files;
+    (void)state;
+    int lock = open_in_new_folder("blockstore.db", "LOCK");
+    int copy = open_in_new_folder("data-backup-1.part", "wal");
+    assert_node_option("db_dir", "");
+    assert_node_option("wal_file", "");
+    assert_true(node_options_read_open_files("/proc/self", home, &files));
+    assert_string_equal(files.wal, "");
+    assert_true(close(lock) == 0 && close(copy) == 0);
+}
+
 /* A node is found by its open databases if they are on a different disk. It is found by --home if
  * only its command line is visible, as for a different user's process. */
 static void running_node_is_matched_to_its_home(void **state)
@@ -184,6 +210,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(flag_overrides_variable_overrides_file, create_home,
                                         remove_home),
+        cmocka_unit_test_setup_teardown(backup_is_not_taken_for_the_node, create_home, remove_home),
         cmocka_unit_test_setup_teardown(options_come_from_systemd_unit, create_home, remove_home),
         cmocka_unit_test_setup_teardown(running_node_is_matched_to_its_home, create_home,
                                         remove_home),
