@@ -146,7 +146,8 @@ class Scenario:
         self.net.restart_others(halt_height=height)
         self.net.wait_blocks(2)
         self.operator.type(f"stagger upgrade prepare --name {name} --height {height} --file {binary}")
-        status = self.operator.wait_status(lambda status: status["upgrade"]["armed"] or "stagger reboot --now" in status["headline"], "a turn or advice")
+        status = self.operator.wait_status(lambda status: status["upgrade"]["armed"] or "stagger reboot --now" in json.dumps(status["concerns"][:1]),
+                                           "the node is armed, or status advises a restart")
         if not status["upgrade"]["armed"]:
             self.operator.obey("stagger reboot --now")
         self.operator.wait_status(lambda status: status["upgrade"]["armed"], "the node is armed")
