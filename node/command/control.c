@@ -61,6 +61,10 @@ void print_said(const json_t *object)
     const json_t *said = json_object_get(object, "said");
     for (size_t i = 0; i < json_array_size(said); i++) {
         const char *text = in_text(json_array_get(said, i), "text");
+        /* After failed work, the turn's routine "done" would read as a success. */
+        if (strcmp(in_text(object, "code"), "gave-up") == 0 &&
+            strcmp(in_text(json_array_get(said, i), "level"), "info") == 0)
+            continue;
         if (in_bool(object, "ok") || !(control_find_obstacle(text) || control_is_internal(text)))
             print_line(stdout, "%s", text);
     }

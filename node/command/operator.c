@@ -179,6 +179,7 @@ static bool is_needless(const struct teller *teller, const json_t *object, const
 static void tell_said(struct teller *teller, const json_t *object)
 {
     const json_t *said = json_object_get(object, "said");
+    const char *step = in_text(object, "step");
     bool has_why = teller->turn && json_is_object(json_object_get(object, "why"));
     for (size_t i = 0; i < json_array_size(said); i++) {
         const char *text = in_text(json_array_get(said, i), "text"),
@@ -187,8 +188,12 @@ static void tell_said(struct teller *teller, const json_t *object)
         bool is_routine = strcmp(level, "debug") == 0 || strcmp(level, "info") == 0;
         if (is_needless(teller, object, text) || (teller->waits && is_routine))
             continue;
-        if (!obstacle || (!has_why && note_obstacle(teller, obstacle)))
-            print_line(stdout, "%s", text);
+        if (obstacle && (has_why || !note_obstacle(teller, obstacle)))
+            continue;
+        print_line(stdout, "%s", text);
+        /* A sentence that begins with the step has told that step already. */
+        if (*step && strncmp(text, step, strlen(step)) == 0)
+            text_fit(teller->step, sizeof teller->step, "%s", step);
     }
 }
 

@@ -361,6 +361,7 @@ class Commands(unittest.TestCase):
         done = self.expect(FAILED, "reboot", "--to", "v3", "--wait", "--timeout", "90s")
         self.assertIn("the work failed", done.err)
         self.assertIn("restoring", done.out)
+        self.assertNotIn("done, signing again", done.out)
         self.assertEqual(self.place.status()["gave_up"], True)
         self.assertEqual(self.place.on_chain()["in_set"], True)
         status = self.good("status").out
