@@ -146,7 +146,7 @@ static json_t *make_upgrade_states_json(const struct agent *agent)
 }
 
 /* Returns the upgrade as `status --json` has it, without the members that change every second.
- * Returns NULL if there is none. */
+ * Returns NULL if there is no upgrade. */
 static json_t *make_upgrade_json(const struct agent *agent)
 {
     json_t *upgrade = upgrade_json(agent), *value;

@@ -437,7 +437,7 @@ static void check_unit(struct check *check)
         refuse(check, SETTING_SYSTEMD_UNIT, "systemd has no unit %.200s", unit);
 }
 
-/* At an upgrade by height every node has just signed, so all that look for their own signature would exit, whoever starts them. */
+/* At an upgrade by height, every node has just signed. So a node that looks for its own signature would exit, with any driver. */
 static void note_double_sign_check(const struct check *check)
 {
     const char *home = place_home(check->settings);

@@ -30,7 +30,7 @@ static void write_problem(const json_t *concerns, char *text, size_t size)
              (int)concern_measure_first_clause(worst), worst, others);
 }
 
-/* Returns what the requested restart or maintenance is doing, or NULL if there is none. */
+/* Returns what the requested restart or maintenance is doing, or NULL if neither was requested. */
 static const char *describe_planned_work(const json_t *status)
 {
     const char *errand = in_text(status, "errand"), *state = in_text(status, "state");

@@ -16,7 +16,7 @@
 #include "proto/base/shown.h"
 
 #define FILE_MAX ((size_t)4 << 20)
-#define CELL_BREAK '\f' /* stands for a line break within a quoted cell */
+#define CELL_BREAK '\f' /* replaces a line break within a quoted cell */
 #define BLANKS " \t\f"
 #define SEPARATORS BLANKS ",;|\"'"
 
@@ -254,8 +254,8 @@ static int rate_title(const char *title)
     return strcasestr(title, "address") || strcasestr(title, "url") ? 2 : 1;
 }
 
-/* Reads the titles, and finds the one column with addresses whose title fits best. If there is none,
- * whole lines count. */
+/* Reads the titles, and finds the one column with addresses whose title fits best. If no column fits,
+ * addresses are taken from whole lines. */
 static void read_titles(char *heading, const char *rows, struct table *table)
 {
     struct column column = {.separator = heading[strcspn(heading, CELL_SEPARATORS)]};

@@ -33,10 +33,10 @@ static bool is_turn_in_progress(const struct agent *agent)
 
 /* --- membership in the set --- */
 
-/* Explains where to look if the validator misses blocks, or signs none `at_all`. `mend` is what
+/* Explains where to look if the validator misses blocks, or signs none `at_all`. `cure` is what
  * might help, and can be empty if it signs some. */
 static struct advice explain_missing_signatures(const struct agent *agent, bool at_all,
-                                                struct advice mend)
+                                                struct advice cure)
 {
     const struct feed_own *own = agent_get_own_node(agent);
     const struct advice log = remedy_advise_log(agent->settings);
@@ -44,7 +44,7 @@ static struct advice explain_missing_signatures(const struct agent *agent, bool 
     /* A small lag is enough to cost every signature, and a restart would only add to it. */
     uint64_t most = at_all && !guard_is_node_stalled(agent) ? VOTING_LAG : CONCERN_BEHIND_BLOCKS;
     bool is_behind = own->ours && own->latest.n + most < head;
-    struct advice why = {.remedy = shell_has_command(&mend.remedy) && !is_behind ? mend.remedy
+    struct advice why = {.remedy = shell_has_command(&cure.remedy) && !is_behind ? cure.remedy
                                                                                  : log.remedy};
     char peers[STATUS_PEERS_MAX];
     if (is_behind)
@@ -54,9 +54,9 @@ static struct advice explain_missing_signatures(const struct agent *agent, bool 
                  status_describe_peers(agent, peers), log.text);
     else if (at_all)
         text_fit(why.text, sizeof why.text, "its node is in sync; %s; or check its signer: %s",
-                 mend.text, log.text);
-    else if (*mend.text)
-        text_fit(why.text, sizeof why.text, "it runs a new version; %s", mend.text);
+                 cure.text, log.text);
+    else if (*cure.text)
+        text_fit(why.text, sizeof why.text, "it runs a new version; %s", cure.text);
     else
         text_fit(why.text, sizeof why.text,
                  "its log shows whether it was restarted: %s; if not, check its signer (key file "

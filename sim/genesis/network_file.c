@@ -161,7 +161,7 @@ static json_t *parse_json_documents(const char *text, size_t size, char error[IN
 }
 
 /* Removes zero bytes, since all text after one would be left out. Several in a row can have replaced
- * rows, unless they pad the end. If the line goes on after them, it is emptied and added to the
+ * rows, unless they pad the end. If the line continues after them, it is emptied and added to the
  * reading, as its two parts can be of different rows. Returns the first line with such a gap, or 0. */
 static uint32_t remove_zero_bytes(char *text, size_t *size, struct network_reading *reading)
 {

@@ -40,7 +40,7 @@ static int end_test(void **state)
     return 0;
 }
 
-/* Returns the worst concern, whose text is "" if there is none. */
+/* Returns the worst concern. Its text is "" if there are no concerns. */
 static struct concern find_worst_concern(void)
 {
     struct concerns *all = concerns_collect(night.agent);

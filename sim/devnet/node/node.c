@@ -55,7 +55,7 @@ struct node {
     struct devnet_rpc rpc;
     zmq_pollitem_t signals;
     bool replaying;        /* the log that was there at the start */
-    bool slicing;          /* a timer goes on with it */
+    bool slicing;          /* a timer continues the replay */
     bool new_block;        /* seen since the start */
     bool up;               /* the chain process is there */
     bool failed;           /* the chain's end was said */
