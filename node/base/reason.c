@@ -119,9 +119,9 @@ enum signer_news reason_read_signer_news(const char *coloured, char text[FAILURE
                                         "endpoint write timed out",
                                         "endpoint is not connected",
                                         "remote signer timed out"};
-    char line[LINE_MAX_BYTES], lower[LINE_MAX_BYTES];
-    size_t length = strlen(strip_colours(coloured, line));
-    for (size_t i = 0; i <= length; i++)
+    char line[LINE_MAX_BYTES], lower[LINE_MAX_BYTES] = "";
+    (void)strip_colours(coloured, line);
+    for (size_t i = 0; line[i]; i++)
         lower[i] = (char)tolower((unsigned char)line[i]);
     for (size_t i = 0; i < sizeof signs / sizeof *signs; i++) {
         const char *at = strstr(lower, signs[i]);

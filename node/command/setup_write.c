@@ -241,7 +241,7 @@ static bool locate_imported_key(const struct setup *setup, struct key_place *pla
 /* Gives the passphrase file to the agent's user, and imports the key of --import, if any. */
 static bool install_account_key(struct setup *setup, struct fault *fault)
 {
-    struct key_place place;
+    struct key_place place = {0};
     bool changed = false;
     if (locate_account_key(setup, &place) &&
         install_set_rights(&place.passphrase_host, place.passphrase_file, &place.owner))
