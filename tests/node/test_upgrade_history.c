@@ -173,7 +173,10 @@ static void test_folder_open_to_others_is_refused(void **state)
     assert_null(history_read(paths->dir, &fault));
     const char *named = strstr(fault.text, paths->dir);
     assert_ptr_equal(named, fault.text);
-    assert_null(strstr(named + 1, paths->dir));
+    const char *command = strstr(fault.text, "`chmod 700 ");
+    assert_non_null(command);
+    const char *named_again = strstr(named + 1, paths->dir);
+    assert_true(!named_again || named_again > command); /* only where it is typed */
 }
 
 static void test_file_of_newer_version_is_not_overwritten(void **state)
