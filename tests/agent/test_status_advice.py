@@ -19,7 +19,7 @@ from tests.support import chain_model
 from tests.support.agent_case import CLEAN, Agent, Proxy
 from tests.support.chain_model import Ledger, Node
 from tests.support.net import PATIENCE_S, STAGGER, Devnet, poll
-from tests.support.rpc_server import RpcError
+from tests.support.rpc_server import RpcError, whole
 
 BLOCKS = ("--block-time", "300ms", "--timeout-propose", "300ms")
 PORT = 18200
@@ -174,6 +174,18 @@ class OnTrial(unittest.TestCase):
         agent.stop()
 
 
+def serve_headers(node: Node) -> Node:
+    """Lets the node answer `blockchain` too, with which an agent reads a longer past."""
+    def list_headers(params: dict) -> dict:
+        highest = min(whole(params, "maxHeight", node.head), node.head)
+        lowest = max(whole(params, "minHeight", 1), highest - 19)
+        blocks = [node.block({"height": str(height)}) for height in range(highest, lowest - 1, -1)]
+        metas = [{"block_id": block["block_id"], "block_size": "1000", "header": block["block"]["header"], "num_txs": "0"} for block in blocks]
+        return {"last_height": str(node.head), "block_metas": metas}
+    node.server.routes["blockchain"] = list_headers
+    return node
+
+
 class Jailed(unittest.TestCase):
     """The agent starts after the chain has already removed its validator from the set."""
 
@@ -190,7 +202,7 @@ class Jailed(unittest.TestCase):
 
     def show_status(self, ledger: Ledger, *parts: str) -> str:
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        with Node(ledger, 2).server as server, (folder / "log").open("wb") as log:
+        with serve_headers(Node(ledger, 2)).server as server, (folder / "log").open("wb") as log:
             conf = folder / "agent.conf"
             conf.write_text(f"[chain]\nkind = cosmos\nnode = {server.url}\n[agent]\ndir = {folder / 'agent'}\n[gossip]\noff = yes\n")
             agent = subprocess.Popen([STAGGER, "run", "--config", conf], stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=CLEAN)
