@@ -154,7 +154,8 @@ class Commands(unittest.TestCase):
         done = self.good("status")
         for part in ("validator ", "state ", "7 of 7 validators are live", "down       nobody"):
             self.assertIn(part, done.out, done)
-        self.assertRegex(done.out, r"^verdict +OK: this validator is signing blocks\n")
+        trial = "; its new version is on trial" if self.place.status().get("trial") else ""  # of an earlier case's patch
+        self.assertRegex(done.out, rf"^verdict +OK: this validator is signing blocks{trial}\n")
         self.assertNotRegex(done.out, "draw|gossip|epoch|budget|floor|permit")
         self.assertRegex(self.good("status", "--details").out, r"\ndraw .*budget 2, floor 5(?s:.*)\ngossip ")
         status = self.place.status()
