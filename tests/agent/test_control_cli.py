@@ -156,7 +156,8 @@ class Commands(unittest.TestCase):
             self.assertIn(part, done.out, done)
         trial = "; its new version is on trial" if self.place.status().get("trial") else ""  # of an earlier case's patch
         self.assertRegex(done.out, rf"^verdict +OK: this validator is signing blocks{trial}\n")
-        self.assertNotRegex(done.out, "draw|gossip|epoch|budget|floor|permit")
+        self.assertNotRegex(done.out, "draw|gossip|epoch|floor|permit")
+        self.assertNotIn("budget", re.sub(r"(?m)^trial .*(\n .*)*", "", done.out))  # a trial has a budget of its own
         self.assertRegex(self.good("status", "--details").out, r"\ndraw .*budget 2, floor 5(?s:.*)\ngossip ")
         status = self.place.status()
         self.assertEqual([status["ok"], status["errand"]], [True, "none"])
