@@ -329,7 +329,7 @@ const char *open_stop_sentence(enum open_stop stop)
 {
     static const char *const sentences[] = {
         [OPEN_STOP] = "the permit is valid",
-        [OPEN_STOP_LATE] = "the chain has moved on: the permit has expired",
+        [OPEN_STOP_LATE] = "it is too late to stop by the latest draw: a later one decides",
         [OPEN_STOP_STALE] = "the latest blocks are old: the chain has stopped, or this node lags",
         [OPEN_STOP_HURRIED] =
             "blocks come faster than they did: turns wait until the draw knows the new pace",

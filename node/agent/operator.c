@@ -89,7 +89,9 @@ json_t *agent_list_force_risks(const struct agent *agent)
 {
     if (settings_watches_only(agent->settings) || agent_is_follower(agent)) {
         const struct agent_permit permit = permit_decide(agent, permit_get_requested_ms(agent));
-        return permit.why.code ? json_pack("[s]", permit.why.sentence) : NULL;
+        return permit.why.code
+                   ? json_pack("[s+]", "it is not this node's turn: ", permit.why.sentence)
+                   : NULL;
     }
     const struct view *view = agent_view(agent);
     const struct view_pulse *pulse = view_pulse(view, view_head(view));

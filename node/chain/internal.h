@@ -11,7 +11,7 @@
  *     chain.c                                    the network's state and its jobs
  *     driver/                                    what chains differ in: questions, codes, fees
  *
- * Five kinds of job live in a chain: asks, a comparison, whoever waits for it, submissions, a search for an obstacle. A job owns the calls that it
+ * Five kinds of job live in a chain: asks, a comparison, the waits for it, submissions, a search for an obstacle. A job owns the calls that it
  * has under way, so that it can end at any time without one of them coming back.
  *
  *     job_call(job, ...)   --> rpc_call() --> call_done() --> handler(job, tag, answer)

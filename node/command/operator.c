@@ -131,6 +131,7 @@ static const struct command_option options[] = {
 
 struct teller {
     const char *command;
+    const char *request; /* what the agent is asked for: `reboot --cancel` asks for "cancel" */
     bool begun;
     bool turn;      /* the command asks for one: why it does not come is worth a line */
     json_t *told;   /* the obstacles so far, as its keys */
@@ -167,12 +168,15 @@ static bool note_obstacle(struct teller *teller, const char *sentence)
            json_object_set_new_nocheck(teller->told, key, json_true()) == 0;
 }
 
-/* Returns whether a sentence is internal, repeats the answer, or gives `rollback` the name of a different command. */
+/* Returns whether a sentence is internal, repeats the answer, or names a command that was not typed. The agent
+ * carries some commands out as others: `rollback` is a reboot, and `reboot --now` cancels a queued one. */
 static bool is_needless(const struct teller *teller, const json_t *object, const char *sentence)
 {
     const char *answer = in_text(object, "text"), *clause = strstr(sentence, ": ");
+    bool is_untyped =
+        strstr(sentence, "the operator's command: ") && !strstr(sentence, teller->request);
     return control_is_internal(sentence) || (clause && strcmp(clause + 2, answer) == 0) ||
-           (strcmp(teller->command, "rollback") == 0 && strstr(sentence, "the operator's command"));
+           is_untyped;
 }
 
 /* Prints the agent's sentences, except for the obstacles that tell_why() has or will have told. */
@@ -400,6 +404,7 @@ static int say(struct command_call *call)
     bool turn = command->bit & (PAUSE | REBOOT | ROLLBACK | WAIT),
          boots = wishes->until_boot && wishes->wait;
     struct teller teller = {.command = command->name,
+                            .request = wishes->cancel ? "cancel" : command->name,
                             .turn = turn || wishes->wait,
                             .waits = wishes->wait || command->bit == WAIT};
     const struct control_talk talk = {

@@ -436,12 +436,22 @@ static void print_chain_draw(FILE *out, const json_t *status_json)
 
 /* --- this node and the other agents --- */
 
+/* Returns the node's health in plain words. Where the driver has not seen the node come up, an answer
+ * of its RPC says more than the driver's doubt. */
+static const char *describe_health(const json_t *status_json)
+{
+    static const char *const silent[] = {"starting", "not up yet", "unknown", "not known to be up",
+                                         NULL};
+    static const char *const answering[] = {"starting", "answering", "unknown", "answering", NULL};
+    bool answers = in_bool(json_object_get(status_json, "node"), "answers");
+    return translate_value(in_text(json_object_get(status_json, "runtime"), "health"),
+                           answers ? answering : silent);
+}
+
 /* Prints how the node is run, its health and version, the step in progress, and any trouble with
  * its RPC. A node that does not run has neither that trouble nor peers. */
 static void print_runtime(FILE *out, const json_t *status_json)
 {
-    static const char *const healths[] = {"starting", "not up yet", "unknown", "not known to be up",
-                                          NULL};
     static const char *const steps[] = {"reinitialise", "install", NULL};
     const json_t *r = json_object_get(status_json, "runtime"),
                  *node = json_object_get(status_json, "node");
@@ -452,7 +462,7 @@ static void print_runtime(FILE *out, const json_t *status_json)
                            in_bool(node, "answers") ? "; it answers" : "");
     else if (json_is_object(r))
         print_labeled_line(out, "node", "%s, %s%s%s%s%s", in_text(r, "driver"),
-                           translate_value(in_text(r, "health"), healths),
+                           describe_health(status_json),
                            *in_text(r, "installed") ? ", version " : "", in_text(r, "installed"),
                            *in_text(r, "target") ? ", to install " : "", in_text(r, "target"));
     if (json_is_integer(json_object_get(r, "percent")))

@@ -431,8 +431,9 @@ static int install_binary(struct command_call *call, bool is_inside)
     if (status != COMMAND_DONE || args->recheck)
         return status;
     if (before != 0 && before != fingerprint_current_binary(tree))
-        printf("warning: this has replaced the binary of the current version. `stagger reboot` "
-               "installs it in a turn, with a trial; a crash would start it without one\n");
+        printf(
+            "warning: this has replaced the binary of the current version. A node that has failed gets it at its next start. "
+            "For a node that works, run `stagger reboot`: that installs it in a turn, with a trial, and a crash would start it without one\n");
     memcpy(args->home, tree->home, sizeof args->home);
     args->is_confined = settings_choice(call->settings, SETTING_UPGRADE_MODE) != UPGRADE_AUTO &&
                         fetch_is_from_plan(tree, args->binary->name);

@@ -13,7 +13,7 @@ struct peer_id {
     char text[64];
 };
 
-/* Returns the node id in a peer's address or id, as `/status` spells it. It is "" if there is none. */
+/* Returns the node id in a peer's address or id, as `/status` spells it. It is "" if the text has no id. */
 struct peer_id reply_parse_peer_id(const char *address);
 
 /* Returns the height on which a peer in an answer to `dump_consensus_state` works, or 0 if it has reported none. */

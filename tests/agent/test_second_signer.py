@@ -165,6 +165,7 @@ class Boot(Case):
         self.assertEqual(self.agent.command("unpause", "--wait")[0], REFUSED)
         self.spare.stop()
         status, said = self.agent.command("unpause", "--wait")
+        self.assertNotIn("stopping the node", said)
         self.assertEqual(status, 0, said)
         self.await_signing()
 
