@@ -15,9 +15,13 @@ static enum check_level get_level_at(const json_t *concerns, size_t index)
         message_parse_level(in_text(json_array_get(concerns, index), "level")));
 }
 
-/* Writes the worst problem's level and first clause, and how many more problems there are. */
+/* Writes the worst problem's level and first clause, and how many more problems there are. The level
+ * is the label of that problem's own line. */
 static void write_problem(const json_t *concerns, char *text, size_t size)
 {
+    static const char *const words[] = {
+        [MESSAGE_WARNING] = "WARNING", [MESSAGE_ERROR] = "ERROR", [MESSAGE_CRITICAL] = "CRITICAL"};
+    enum message_level level = message_parse_level(in_text(json_array_get(concerns, 0), "level"));
     const char *worst = in_text(json_array_get(concerns, 0), "text");
     char others[48] = "";
     size_t more = 0;
@@ -25,9 +29,8 @@ static void write_problem(const json_t *concerns, char *text, size_t size)
         more++;
     if (more > 0)
         snprintf(others, sizeof others, " (and %zu more problem%s)", more, more == 1 ? "" : "s");
-    text_fit(text, size, "%s: %.*s%s",
-             get_level_at(concerns, 0) == CHECK_CRITICAL ? "CRITICAL" : "WARNING",
-             (int)concern_measure_first_clause(worst), worst, others);
+    text_fit(text, size, "%s: %.*s%s", words[level], (int)concern_measure_first_clause(worst),
+             worst, others);
 }
 
 /* Returns what the requested restart or maintenance is doing, or NULL if neither was requested. */

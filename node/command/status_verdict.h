@@ -5,7 +5,7 @@
 #include <jansson.h>
 #include <stddef.h>
 
-/* Writes "CRITICAL: ..." or "WARNING: ..." where `status --check` does, with the worst problem.
+/* Writes "CRITICAL: ...", "ERROR: ..." or "WARNING: ..." with the worst problem, if there is one.
  * Otherwise it writes "OK: ..." if the node is seen to work or planned work explains why it does
  * not, and "NO ALARM: ..." with the state for all that is neither. */
 void status_verdict_write(const json_t *status, char *text, size_t size);
