@@ -230,6 +230,33 @@ static void miss_blocks_and_sign(uint32_t missed, uint32_t signs)
     desk_blocks(signs);
 }
 
+static int64_t get_misses_left_on_page(void)
+{
+    json_t *page = agent_open_draw_page_json(desk_agent);
+    int64_t left = json_integer_value(desk_at(page, "open", "left"));
+    json_decref(page);
+    return left;
+}
+
+static void the_page_counts_misses_since_the_chain_was_asked(void **state)
+{
+    (void)state;
+    miss_blocks_and_sign(3, 2);
+    set_missed(3);
+    facts->self_at.height = (int64_t)view_head(agent_view(desk_agent)).n;
+    assert_int_equal(get_misses_left_on_page(), 117);
+
+    miss_blocks_and_sign(10, 2);
+    assert_int_equal(get_misses_left_on_page(), 107);
+
+    set_missed(0);
+    facts->self_at.height = 1; /* older than the view */
+    assert_int_equal(get_misses_left_on_page(), 107);
+
+    set_missed(115);
+    assert_int_equal(get_misses_left_on_page(), 0);
+}
+
 /* Two turns, of which the second misses three more blocks after its node is in sync. */
 static void miss_blocks_in_two_turns(void)
 {
@@ -386,6 +413,7 @@ int main(void)
         TEST(a_validator_that_signs_close_to_jail_is_calm),
         TEST(only_its_own_misses_advise_against_a_version),
         TEST(the_missed_blocks_of_turns_are_not_blamed),
+        TEST(the_page_counts_misses_since_the_chain_was_asked),
         TEST(turns_that_come_close_to_jail_page_without_blame),
         TEST(jail_nears_unseen_while_the_node_starts),
         TEST(a_return_fits_into_the_time_until_jail),
