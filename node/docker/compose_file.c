@@ -87,18 +87,16 @@ static void ask_for_image(const char *socket, const json_t *labels, const char *
 bool compose_file_read(const char *socket, const char *container, struct compose_file *file)
 {
     RIGHTS_AS(0);
-    char unexpanded[DOCKER_IMAGE_MAX] = "";
     json_t *about = docker_name_is_valid(container) ? inspect_container(socket, container) : NULL;
     const json_t *config = json_object_get(about, "Config");
     const json_t *labels = json_object_get(config, "Labels");
     bool is_composed = *in_text(labels, LABEL "project") != '\0';
-    *file = (struct compose_file){.is_literal = false};
+    *file = (struct compose_file){.written = ""};
     snprintf(file->running, sizeof file->running, "%s", in_text(config, "Image"));
     if (is_composed)
         ask_for_image(socket, labels, "", file->written);
     if (*file->written)
-        ask_for_image(socket, labels, "--no-interpolate", unexpanded);
-    file->is_literal = *unexpanded && !strchr(unexpanded, '$');
+        ask_for_image(socket, labels, "--no-interpolate", file->unexpanded);
     json_decref(about);
     return is_composed;
 }

@@ -12,7 +12,7 @@ struct compose_file {
         running[DOCKER_IMAGE_MAX]; /* the container's image, by the name that it was created with */
     char written
         [DOCKER_IMAGE_MAX]; /* what `docker compose up` would use; "": Compose does not tell */
-    bool is_literal;        /* the files are seen to have that image without a variable */
+    char unexpanded[DOCKER_IMAGE_MAX]; /* the same, with its variables */
 };
 
 /* Fills in `file`, with the rights of the calling user, and waits for the Engine and for Compose. Returns false if the container is

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -15,28 +16,64 @@
 
 #define SCRIPT_MAX 16384
 #define VARIABLES ".env"
+#define NAME_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 
-static bool mentions_compose(const char *text)
+/* Returns whether `text` has `part`. If that is a name, it must not be part of a longer one. */
+static bool has_part(const char *text, const char *part)
 {
-    return strstr(text, VARIABLES) || strstr(text, "compose");
+    bool is_name = part[strspn(part, NAME_CHARS)] == '\0';
+    size_t length = strlen(part);
+    for (const char *at = text; (at = strstr(at, part)) != NULL; at++)
+        if (!is_name || ((at == text || strspn(at - 1, NAME_CHARS) == 0) &&
+                         strspn(at + length, NAME_CHARS) == 0))
+            return true;
+    return false;
 }
 
-/* Returns whether `word` is a script that mentions Compose or its variables. */
-static bool is_script_for_compose(const char *word)
+/* Returns whether `word` is a script that has `part`. */
+static bool script_has_part(const char *word, const char *part)
 {
     char path[PATH_MAX], text[SCRIPT_MAX] = "";
-    int OPENED file = spawn_find(word, path) ? open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
+    const char *script = *word != '/' && spawn_find(word, path) ? path : word;
+    int OPENED file = *script == '/' ? open(script, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
     return file >= 0 && read(file, text, sizeof text - 1) > 2 && strncmp(text, "#!", 2) == 0 &&
-           mentions_compose(text);
+           has_part(text, part);
 }
 
-/* Returns whether the hook looks like one that updates Compose's files. Whether it works shows in those files after a turn. */
-static bool is_hook_for_compose(char *const *words)
+/* Returns whether the hook's command, or a script in it, has `part`. The command can be NULL. */
+static bool hook_has_part(char *const *words, const char *part)
 {
     for (size_t i = 0; words && words[i]; i++)
-        if (mentions_compose(words[i]) ||
-            ((i == 0 || *words[i] == '/') && is_script_for_compose(words[i])))
+        if (has_part(words[i], part) ||
+            ((i == 0 || *words[i] == '/') && script_has_part(words[i], part)))
             return true;
+    return false;
+}
+
+/* Returns whether the hook names a file of variables, and learns the new image from the Engine or from the agent. */
+static bool writes_variables(char *const *hook)
+{
+    return hook_has_part(hook, VARIABLES) &&
+           (hook_has_part(hook, ".Image") || hook_has_part(hook, "STAGGER_TURN_TARGET"));
+}
+
+/* Returns whether the hook names a YAML file and its key `image`, as with sed or yq. */
+static bool writes_compose_file(char *const *hook)
+{
+    return (hook_has_part(hook, ".yml") || hook_has_part(hook, ".yaml")) &&
+           (hook_has_part(hook, "image:") || hook_has_part(hook, ".image"));
+}
+
+/* Returns whether the hook names a variable of an image such as "${REPOSITORY}:$TAG". */
+static bool names_variable_of(char *const *hook, const char *image)
+{
+    char name[DOCKER_IMAGE_MAX];
+    for (const char *at = image; (at = strchr(at, '$')) != NULL;) {
+        at += at[1] == '{' ? 2 : 1;
+        snprintf(name, sizeof name, "%.*s", (int)strspn(at, NAME_CHARS), at);
+        if (*name && hook_has_part(hook, name))
+            return true;
+    }
     return false;
 }
 
@@ -57,7 +94,8 @@ static bool check_variables_writable(char *const *words, struct fault *why)
     return true;
 }
 
-/* Checks that Compose's files have the image that runs, and that `hook`, which can be NULL, will keep it so. */
+/* Checks that Compose's files have the image that runs, and that `hook`, which can be NULL, will keep it so. The hook is only read:
+ * whether it works shows in those files after a turn. */
 static bool check_image_is_kept(const struct compose_file *file, char *const *hook,
                                 struct fault *why)
 {
@@ -66,16 +104,14 @@ static bool check_image_is_kept(const struct compose_file *file, char *const *ho
                          "docker compose up would replace the node's image with %.100s: write "
                          "%.150s into Compose's file or its .env, then `stagger check`",
                          file->written, file->running);
-    if (!is_hook_for_compose(hook))
+    if (!writes_variables(hook) && !writes_compose_file(hook))
         return fault_set(why, "after a patch or an upgrade, docker compose up would bring the old "
                               "image back: `stagger setup --post-start HOOK` prevents that, with "
                               "the hook in RUNTIME.md, Docker Compose");
     if (!check_variables_writable(hook, why))
         return false;
-    bool sets_variable = false;
-    for (; *hook; hook++)
-        sets_variable = sets_variable || strstr(*hook, VARIABLES);
-    return !(sets_variable && file->is_literal) ||
+    return !*file->unexpanded || names_variable_of(hook, file->unexpanded) ||
+           writes_compose_file(hook) ||
            fault_set(why, "Compose's file does not take the node's image from the hook's variable, "
                           "so docker compose up would bring the old image back: write image: "
                           "${NODE_IMAGE} there (RUNTIME.md, Docker Compose), then `stagger check`");
@@ -89,6 +125,7 @@ bool compose_has_image_hook(const struct settings *settings)
     for (size_t i = 0; hook && hook[i] && !is_found; i++)
         is_found = *hook[i] == '/' && strcmp(strrchr(hook[i], '/') + 1, VARIABLES) == 0 &&
                    access(hook[i], R_OK | W_OK) == 0;
+    is_found = is_found && writes_variables(hook);
     free(hook);
     return is_found;
 }

@@ -3,9 +3,12 @@
     pytest tests/cli/test_check_compose.py
 """
 import os
+import re
 
+from tests import SOURCE
 from tests.cli.test_setup import Host, describe_container
 
+KEEP_IMAGE = re.findall(r"(?s)```sh\n(#!/bin/sh\n# usage: keep-image .*?)```", (SOURCE / "node/guide/RUNTIME.md").read_text())[0]
 DOCKER = """#!/bin/sh
 cd "$(dirname "$0")/../srv" || exit
 case "$*" in
@@ -28,7 +31,8 @@ class Compose(Host):
         self.put("bin/docker", DOCKER, 0o755)
         self.put("srv/a.yml", "${NODE_IMAGE}")
         self.put("srv/.env", "NODE_IMAGE=node:v1\n")
-        self.hook = f"true node {folder}/.env"
+        self.script = self.put("bin/keep-image", KEEP_IMAGE, 0o755)
+        self.hook = f"{self.script} node {folder}/.env"
 
     def read_line(self, hook: str) -> str:
         self.write("agent.conf", f"[chain]\nkind = cosmos\nnode = http://127.0.0.1:1\n[agent]\ndir = {os.getcwd()}/agent\n[runtime]\ndriver = docker\n"
@@ -40,10 +44,15 @@ class Compose(Host):
         self.assertNotRegex(self.read_line(hook), "(?i)^(warning|FAILED)|compose ")
 
     def test_without_a_hook_for_it(self) -> None:
-        for hook in ("", "true"):
+        notify = self.put("bin/notify", '#!/bin/sh\n. /srv/.env\necho "started $NODE_IMAGE" | mail "$OPERATOR"\n', 0o755)
+        for hook in ("", "true", f"true {self.root}/srv/.env", "docker compose -f a.yml restart exporter", str(notify)):
             self.assertRegex(self.read_line(hook), "^warning .*would bring the old image back: `stagger setup --post-start HOOK`")
         self.assert_no_risk(self.hook)
-        self.assert_no_risk(str(self.put("bin/hook", "#!/bin/sh\nsed -i ... /srv/.env\n", 0o755)))
+        self.assert_no_risk(str(self.put("bin/hook", '#!/bin/sh\nsed -i "/^NODE_IMAGE=/s|=.*|=$STAGGER_TURN_TARGET|" /srv/.env\n', 0o755)))
+
+    def test_a_hook_that_edits_the_compose_file(self) -> None:
+        self.put("srv/a.yml", "node:v1")
+        self.assert_no_risk(str(self.put("bin/hook", '#!/bin/sh\nsed -i "s|image:.*|image: $STAGGER_TURN_TARGET|" /srv/a.yml\n', 0o755)))
 
     def test_the_images_differ_already(self) -> None:
         self.put("srv/.env", "NODE_IMAGE=node:v0\n")
@@ -52,13 +61,15 @@ class Compose(Host):
         self.assert_no_risk(self.hook)
 
     def test_the_file_does_not_use_the_variable(self) -> None:
-        self.put("srv/a.yml", "node:v1")
-        self.assertRegex(self.read_line(self.hook), r"^warning .*write image: \$\{NODE_IMAGE\}")
-        self.put("srv/a.yml", "${NODE_IMAGE}")
-        self.assert_no_risk(self.hook)
+        for image in ("node:v1", "${IMAGE:-node:v1}", "${NODE_IMAGE_2:-node:v1}"):
+            self.put("srv/a.yml", image)
+            self.assertRegex(self.read_line(self.hook), r"^warning .*write image: \$\{NODE_IMAGE\}")
+        for image in ("${NODE_IMAGE}", "$NODE_IMAGE", "${NODE_IMAGE:-node:v0}"):
+            self.put("srv/a.yml", image)
+            self.assert_no_risk(self.hook)
 
     def test_the_hook_cannot_write_its_file(self) -> None:
-        hook = f"true node {self.root}/srv/other.env"
+        hook = f"{self.script} node {self.root}/srv/other.env"
         self.assertRegex(self.read_line(hook), "^warning the hook cannot update")
         self.put("srv/other.env", "")
         self.assert_no_risk(hook)
