@@ -33,6 +33,10 @@ case "${1-}" in
 --all) packages="$packages $extras" ;;
 --real)
     packages="$packages $real"
+    case $(cat /etc/debian_version 2>/dev/null) in
+    12.*) docker compose version >/dev/null 2>&1 || echo "Debian 12 has no Compose 2, so the test of its hook will be skipped. See tests/real/README.md" >&2 ;;
+    13.*) packages="$packages docker-cli" ;; # docker.io only recommends the command `docker` there
+    esac
     command -v go >/dev/null || echo "There is no go, so the tests with real nodes will be skipped. Install Go 1.25.9 or later: https://go.dev/dl" >&2
     command -v cargo >/dev/null || echo "There is no cargo, so the test with tmkms will be skipped. Install Rust: https://rustup.rs" >&2
     ;;
