@@ -6,6 +6,7 @@
 #define _GNU_SOURCE /* realpath */
 #endif
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
@@ -19,6 +20,7 @@
 #include "node/base/disk.h"
 #include "node/base/identity.h"
 #include "node/base/json_value.h"
+#include "node/base/node_options.h"
 #include "node/base/shell.h"
 #include "node/command/check_finding.h"
 #include "node/driver/driver.h"
@@ -35,6 +37,7 @@
 
 #define TOML_BYTES_MAX ((size_t)4 << 20)
 #define KEY_BYTES_MAX 65536
+#define TAIL_BYTES 256
 #define USE_FOLDER (R_OK | W_OK | X_OK)
 #define PUT_BACK "put the right file back, then `stagger check`"
 #define ASK_FOR_STATE "`stagger status` shows what to do; never put an older one back"
@@ -49,6 +52,18 @@ static const struct {
     {"config.toml", RESULT_FAILED}, {"app.toml", RESULT_FAILED}, {"client.toml", RESULT_WARNING}};
 #define TOML_FILE_COUNT (sizeof toml_files / sizeof *toml_files)
 
+/* What only some nodes have in their home, and open when they start. A folder comes before what it holds. */
+static const struct {
+    const char *name;
+    int access;
+} optional_paths[] = {{"data/snapshots", USE_FOLDER},
+                      {"data/upgrade-info.json", R_OK},
+                      {"wasm", USE_FOLDER},
+                      {"wasm/wasm", USE_FOLDER},
+                      {"wasm/wasm/exclusive.lock", R_OK | W_OK},
+                      {"wasm/wasm/state", USE_FOLDER},
+                      {"wasm/wasm/cache", USE_FOLDER}};
+
 struct file_trial {
     struct finding *finding;
     const char *home;
@@ -59,6 +74,16 @@ struct file_trial {
 static const char *join_path(char path[PLACE_MAX], const char *folder, const char *name)
 {
     snprintf(path, PLACE_MAX, "%.7000s/%.300s", folder, name);
+    return path;
+}
+
+/* Returns the path in the node's setting `key`, or else `usual`. A relative one starts at the home. */
+static const char *find_named_path(char path[PLACE_MAX], const char *home, const char *key,
+                                   const char *usual)
+{
+    char value[NODE_CONFIG_VALUE_MAX];
+    const char *file = node_options_find_value(home, key, value) ? value : usual;
+    snprintf(path, PLACE_MAX, "%s%s%s", *file == '/' ? "" : home, *file == '/' ? "" : "/", file);
     return path;
 }
 
@@ -107,6 +132,16 @@ static struct rights_owner find_node_user(const struct settings *settings, const
     if (!is_known)
         uid = home_runs_node_as_root(settings) ? 0 : owner.uid;
     return uid == owner.uid ? owner : (struct rights_owner){.uid = uid, .gid = uid};
+}
+
+/* Returns whether the node starts with nothing but the rights of this user. Otherwise root or a container can lead it to its home. */
+static bool starts_as_plain_user(const struct settings *settings, uid_t user)
+{
+    RIGHTS_AS(0);
+    uid_t of_unit;
+    if (runtime_driver(settings)->is_parent)
+        return rights_find_agent(settings_text(settings, SETTING_AGENT_DIR)).uid == user;
+    return find_unit_user(settings, &of_unit) && of_unit == user;
 }
 
 /* --- access --- */
@@ -213,14 +248,41 @@ static void try_json_file(const struct file_trial *trial, const char *path, cons
     free(text);
 }
 
+/* Tries a JSON file that can have gigabytes, so it looks only at whether the file ends like an object. That finds one that was cut
+ * off, and a web page in its place. */
+static void try_large_json_file(const struct file_trial *trial, const char *path,
+                                const char *advice)
+{
+    char tail[TAIL_BYTES];
+    struct stat about;
+    if (!try_path(trial, path, R_OK, RESULT_WARNING))
+        return;
+    int OPENED file = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    if (fstat(file, &about) != 0 || !S_ISREG(about.st_mode))
+        return;
+    ssize_t size =
+        pread(file, tail, sizeof tail, about.st_size > TAIL_BYTES ? about.st_size - TAIL_BYTES : 0);
+    while (size > 0 && isspace((unsigned char)tail[size - 1]))
+        size--;
+    if (size <= 0 || tail[size - 1] != '}')
+        finding_add(trial->finding, RESULT_WARNING,
+                    "the node might exit at its start: %s is empty or not valid JSON; %s",
+                    text_brief(path).text, advice);
+}
+
 /* A node without a key file creates a key and its state. With a key file it reads both, even if a remote signer signs for it. */
 static void try_key_and_state(const struct file_trial *trial, const char *validator)
 {
     char path[PLACE_MAX];
     const bool is_signer = *validator && !place_signs_remotely(trial->home);
     place_find_key_file(trial->home, path);
-    if (report_if_missing(trial, path, is_signer ? RESULT_FAILED : RESULT_OK, PUT_BACK))
+    if (report_if_missing(trial, path, is_signer ? RESULT_FAILED : RESULT_OK, PUT_BACK)) {
+        finding_add(
+            trial->finding, RESULT_OK,
+            "the node's user %s can open its settings and data; it has no key file, so a start would create one",
+            rights_name_user(trial->user));
         return;
+    }
     try_json_file(trial, path, PUT_BACK);
     const struct signing_owner owner = signing_owner_read(trial->home);
     if (is_signer && *owner.key && strcasecmp(owner.key, validator) != 0)
@@ -283,9 +345,11 @@ static void try_data(const struct file_trial *trial)
     if (place_find_wal(trial->home, path))
         (void)try_path(trial, path, USE_FOLDER, RESULT_FAILED);
     try_database(trial, join_path(path, trial->home, "data/cs.wal"));
-    (void)try_path(trial, join_path(path, trial->home, "data/snapshots"), USE_FOLDER,
-                   RESULT_WARNING);
-    (void)try_path(trial, join_path(path, trial->home, "wasm"), USE_FOLDER, RESULT_WARNING);
+    for (size_t i = 0; i < sizeof optional_paths / sizeof *optional_paths; i++)
+        (void)try_path(trial, join_path(path, trial->home, optional_paths[i].name),
+                       optional_paths[i].access, RESULT_WARNING);
+    if (disk_allows(join_path(path, trial->home, "data/snapshots/metadata.db"), F_OK))
+        try_database(trial, path);
     if (!places_are_reachable(trial->home, &fault))
         finding_add(trial->finding, RESULT_UNKNOWN, "not checked: %s", fault.text);
 }
@@ -307,11 +371,15 @@ static void try_home(const struct file_trial *trial, const char *validator)
                        toml_files[i].if_broken);
     try_data(trial);
     try_key_and_state(trial, validator);
-    try_json_file(trial, join_path(path, config, "node_key.json"), PUT_BACK);
-    (void)try_path(trial, join_path(path, config, "addrbook.json"), R_OK, RESULT_WARNING);
+    try_json_file(trial,
+                  find_named_path(path, trial->home, "node_key_file", "config/node_key.json"),
+                  PUT_BACK);
+    try_large_json_file(
+        trial, find_named_path(path, trial->home, "addr_book_file", "config/addrbook.json"),
+        "remove it, then `stagger check`");
     place_find_genesis_file(trial->home, path);
     if (!report_if_missing(trial, path, RESULT_WARNING, PUT_BACK))
-        (void)try_path(trial, path, R_OK, RESULT_WARNING);
+        try_large_json_file(trial, path, PUT_BACK);
     finding_add(trial->finding, RESULT_OK,
                 "the node's user %s can open its settings, keys, signing state and data",
                 rights_name_user(trial->user));
@@ -329,6 +397,13 @@ void check_node_files(struct finding *finding, const struct settings *settings,
                                      .home = home,
                                      .user = find_node_user(settings, home),
                                      .is_in_container = runtime_driver(settings)->takes_image};
+    char line[SHELL_TEXT_MAX];
+    const struct shell_line show = SHELL_LINE("namei", "-l", home);
+    if (trial.user.is_shut_out && starts_as_plain_user(settings, trial.user.uid))
+        finding_add(
+            finding, RESULT_WARNING,
+            "the node's user %s cannot reach %s, which the node opens when it starts: a folder above it is closed (`%s`)",
+            rights_name_user(trial.user), text_brief(home).text, shell_write_line(&show, line));
     RIGHTS_OF(trial.user);
     if (geteuid() == trial.user.uid)
         try_home(&trial, validator);

@@ -14,7 +14,8 @@ from tests.support.net import STAGGER
 USER = 61234
 FILES = {"config/config.toml": 'moniker = "a"\n', "config/app.toml": "halt-height = 0\n", "config/genesis.json": "{}", "config/node_key.json": "{}",
          "config/priv_validator_key.json": "{}", "data/priv_validator_state.json": "{}", "data/state.db/LOCK": "", "data/state.db/000001.ldb": "",
-         "data/cs.wal/wal": ""}
+         "data/cs.wal/wal": "", "data/snapshots/metadata.db/LOCK": "", "data/upgrade-info.json": "{}", "wasm/wasm/exclusive.lock": "",
+         "config/addrbook.json": "{}\r\n"}
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can be two users")
 
 
@@ -41,7 +42,8 @@ def check(home, topic, program=STAGGER, **how):
 
 @needs_root
 @pytest.mark.parametrize("name", ["config/priv_validator_key.json", "config/app.toml", "config/node_key.json", "data/priv_validator_state.json", "config",
-                                  "data", "data/state.db", "data/state.db/LOCK", "data/state.db/000001.ldb", "data/cs.wal/wal"])
+                                  "data", "data/state.db", "data/state.db/LOCK", "data/state.db/000001.ldb", "data/cs.wal/wal",
+                                  "data/snapshots/metadata.db/LOCK"])
 @pytest.mark.parametrize("owner", [0, USER])
 def test_a_closed_file_is_named_and_its_remedy_opens_it(home, name, owner):
     os.chown(home / name, owner, owner)
@@ -50,6 +52,53 @@ def test_a_closed_file_is_named_and_its_remedy_opens_it(home, name, owner):
     assert line.startswith("FAILED") and f"{name} (Permission denied)" in line
     subprocess.run(["sh", "-c", re.search("`(.*)`", line)[1]], check=True)
     assert check(home, "files").startswith("ok")
+
+
+@needs_root
+@pytest.mark.parametrize("name", ["data/upgrade-info.json", "wasm/wasm", "wasm/wasm/exclusive.lock", "config/addrbook.json", "config/genesis.json"])
+def test_a_closed_file_that_some_nodes_do_without_is_a_warning(home, name):
+    os.chown(home / name, 0, 0)
+    (home / name).chmod(0o700)
+    line = check(home, "files")
+    assert line.startswith("warning") and f"{name} (Permission denied)" in line
+    subprocess.run(["sh", "-c", re.search("`(.*)`", line)[1]], check=True)
+    assert check(home, "files").startswith("ok")
+
+
+@needs_root
+def test_a_closed_folder_above_the_home_counts_only_without_a_container(home):
+    (home.parent / "above").mkdir(0o700)
+    moved, folder = home.rename(home.parent / "above/home"), home.parent / "agent"
+    folder.mkdir(0o700)
+    os.chown(folder, USER, USER)
+    for driver, expected in (("none", "ok"), ("process", "warning .*a folder above it is closed")):
+        (home.parent / "agent.conf").write_text(f"[chain]\nkind = cosmos\nnode = http://127.0.0.1:9\n[process]\nhome = {moved}\n"
+                                                f"[agent]\ndir = {folder}\n[runtime]\ndriver = {driver}\n")
+        assert re.match(expected, check(home, "files"))
+    moved.parent.chmod(0o711)
+    assert check(home, "files").startswith("ok")
+
+
+@pytest.mark.parametrize("name", ["genesis.json", "addrbook.json"])
+@pytest.mark.parametrize("text", ["", '{"a": "' + "b" * 300, "<html></html>\n"], ids=["empty", "cut", "page"])
+def test_a_file_that_was_cut_off(home, name, text):
+    (home / "config" / name).write_text(text)
+    assert re.match(f"warning .*{name} is empty or not valid JSON", check(home, "files"))
+    (home / "config" / name).write_text('{"a": "' + "b" * 300 + '"}\n')
+    assert check(home, "files").startswith("ok")
+
+
+@pytest.mark.parametrize("line", ['node_key_file = "config/other.json"', '[p2p]\naddr_book_file = "config/other.json"'])
+def test_the_file_that_config_toml_names_is_tried(home, line):
+    (home / "config/config.toml").write_text(line)
+    (home / "config/other.json").touch()
+    (home / "config/other.json").chmod(0o644)
+    assert "other.json is empty" in check(home, "files")
+
+
+def test_a_missing_key_is_not_said_to_be_open(home):
+    (home / "config/priv_validator_key.json").unlink()
+    assert re.match("ok .*its settings and data; it has no key file", check(home, "files"))
 
 
 @needs_root
