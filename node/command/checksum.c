@@ -16,13 +16,15 @@
 #define SUM_MAX (LABEL_MAX + PLAN_INFO_CHECKSUM_MAX + 2)
 
 /* Writes the kind of hash with which the text begins, as "sha256" for "SHA-256", "SHA2-256" or
- * "sha256sum", or "" if it begins with none. */
-static void read_kind_label(const char *text, char kind[LABEL_MAX])
+ * "sha256sum", or "" if it begins with none. The label ends before `hex`, as in "sha256-HEX". */
+static void read_kind_label(const char *text, const char *hex, char kind[LABEL_MAX])
 {
     char word[LABEL_MAX] = "", digits[5];
     size_t length = 0;
     text += strcspn(text, ALPHANUMERIC);
-    for (; (isalnum((unsigned char)*text) || *text == '-') && length + 1 < sizeof word; text++)
+    for (;
+         text < hex && (isalnum((unsigned char)*text) || *text == '-') && length + 1 < sizeof word;
+         text++)
         if (*text != '-')
             word[length++] = (char)tolower((unsigned char)*text);
     *kind = '\0';
@@ -72,7 +74,7 @@ bool checksum_take_option(void *at, const char *value, struct fault *fault)
     if (strncasecmp(first, "none", 4) == 0 && !first[4 + strspn(first + 4, " \t\r\n")])
         return true;
     const char *hex = find_longest_hex(value, &length, &has_rival);
-    read_kind_label(value, kind);
+    read_kind_label(value, hex, kind);
     snprintf(sum, sizeof sum, "%s%s%.*s", kind, *kind ? ":" : "", (int)length, hex);
     *checksum = sum;
     if (!plan_info_set_checksum(sum, &source, NULL))

@@ -2,7 +2,9 @@
 #include "node/command/patch.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -10,8 +12,12 @@ int patch_run_in_child(struct command_call *call, int (*work)(struct command_cal
 {
     int status = 0;
     (void)fflush(stdout);
-    pid_t child = fork();
+    pid_t parent = getpid(), child = fork();
     if (child == 0) {
+        /* The child ends with the command, or it would go on downloading and installing. */
+        (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
+        if (getppid() != parent)
+            _exit(COMMAND_FAILED);
         status = work(call);
         if (status != COMMAND_DONE && *call->fault.text)
             stderr_say(call->command->name, "%s", call->fault.text);

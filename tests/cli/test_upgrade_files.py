@@ -3,7 +3,9 @@
     pytest tests/cli/test_upgrade_files.py
 """
 import fcntl
+import select
 import shutil
+import socket
 import subprocess
 import sys
 import tarfile
@@ -122,8 +124,21 @@ def test_archive_from_macos(host, content):
     assert {path.name: path.read_bytes() for path in host.binary.parents[1].rglob("*") if path.is_file() and path.name != ".plan"} == {"noded": PROGRAM}
 
 
+def test_killed_dry_run_stops_downloading(host):
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        server.settimeout(30)
+        command = subprocess.Popen([STAGGER, "upgrade", "prepare", "--process-home", host.tree.parent, "--process-name", "noded", "--name", "v2", "--dry-run",
+                                    "--file", f"http://127.0.0.1:{server.getsockname()[1]}/noded", "--checksum", SUM],
+                                   stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, env={**QUIET, "TMPDIR": str(host.place / "tmp")})
+        with command, server.accept()[0]:
+            command.terminate()
+            assert select.select([command.stdout], [], [], 30)[0], "a child still has the command's output open"
+            assert command.stdout.read() == b""
+    assert list((host.place / "tmp").iterdir()) == []
+
+
 @pytest.mark.parametrize("form", ["{}  noded", "{} *dist/noded-" + "ab" * 20, "sha256 {}", " sha256:{} \r", "SHA256 (noded) = {}", "SHA2-256(noded)= {}",
-                                  "SHA-256: {}", "\ufeff`{}`\u00a0", "checksum=sha256:{}", "0x{}"])
+                                  "SHA-256: {}", "\ufeff`{}`\u00a0", "checksum=sha256:{}", "0x{}", "sha256-{}"])
 def test_checksum_as_it_is_pasted(host, form):
     assert f"should be {SUM}" in host.bring(FIXED, "--checksum", form.format(SUM))[1]
     assert host.prepare("--file", host.file, "--checksum", form.format(sha256(FIXED).upper()))[0] == 0
