@@ -461,6 +461,15 @@ static void check_height_switch(struct check *check)
     note(check, line);
 }
 
+static void check_commands_and_hooks(struct check *check)
+{
+    check_programs(check, SETTING_COMMAND_STOP, SETTING_COMMAND_HEALTH);
+    check_programs(check, SETTING_HOOKS_PRE_STOP, SETTING_HOOKS_POST_START);
+    check_programs(check, SETTING_SYSTEMD_REINIT, SETTING_SYSTEMD_PROGRAM);
+    if (given(check, SETTING_AGENT_REBOOT_REQUIRED))
+        check_programs(check, SETTING_AGENT_REBOOT_COMMAND, SETTING_AGENT_REBOOT_COMMAND);
+}
+
 static void check_runtime(struct check *check)
 {
     const struct settings *settings = check->settings;
@@ -468,11 +477,7 @@ static void check_runtime(struct check *check)
     enum setting engine = runtime_setting(driver, FOUND_ENGINE);
     uint32_t before = check->faults;
     bool download = false;
-    check_programs(check, SETTING_COMMAND_STOP, SETTING_COMMAND_HEALTH);
-    check_programs(check, SETTING_HOOKS_PRE_STOP, SETTING_HOOKS_POST_START);
-    check_programs(check, SETTING_SYSTEMD_REINIT, SETTING_SYSTEMD_PROGRAM);
-    if (given(check, SETTING_AGENT_REBOOT_REQUIRED))
-        check_programs(check, SETTING_AGENT_REBOOT_COMMAND, SETTING_AGENT_REBOOT_COMMAND);
+    check_commands_and_hooks(check);
     if (check_needed(check, driver) && driver->keeps_tree)
         check_process(check);
     check->topic = TOPIC_SETTINGS;
@@ -549,6 +554,21 @@ static void note_ways_to_root(const struct check *check)
         }
         free(words);
     }
+}
+
+uint32_t settings_check_draft(const struct settings *settings, settings_check_tell *tell,
+                              void *owner)
+{
+    struct check check = {.settings = settings, .tell = tell, .owner = owner};
+    check_network(&check);
+    if (settings_need_account(settings) && !settings_bool(settings, SETTING_GOSSIP_OFF))
+        check_endpoints(&check);
+    expect(&check, web_settings_good(settings, &check.fault));
+    check_commands_and_hooks(&check);
+    expect(&check, resource_settings_good(settings, &check.fault));
+    check_group(&check);
+    check_messages(&check);
+    return check.faults;
 }
 
 uint32_t settings_check(const struct settings *settings, settings_check_tell *tell, void *owner)

@@ -37,4 +37,9 @@ typedef void settings_check_tell(void *owner, enum check_topic topic, bool is_fa
 /* Tells every fault, and notes for what may be meant. Returns how many faults there were. */
 uint32_t settings_check(const struct settings *settings, settings_check_tell *tell, void *owner);
 
+/* Does the same for a configuration that is not written yet. It leaves out the key, the agent's
+ * folder and the node, and runs no program. */
+uint32_t settings_check_draft(const struct settings *settings, settings_check_tell *tell,
+                              void *owner);
+
 #endif

@@ -472,9 +472,9 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
         return false;
     if (write && !setup_write_files(setup, fault))
         return false;
-    if (write)
+    if (write || setup->dry_run)
         setup_check_config(setup);
-    else
+    if (!write)
         setup_preview_service(setup);
     setup_print_result(setup);
     return true;

@@ -4,6 +4,7 @@
 #endif
 
 #include <assert.h>
+#include <glob.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -19,6 +20,7 @@
 #include "node/setup/tighten.h"
 #include "node/setup/access.h"
 #include "node/setup/shell_words.h"
+#include "proto/base/shown.h"
 
 /* --- the agent's paths and user --- */
 
@@ -581,6 +583,28 @@ static void check_as_agent_user(const struct setup *setup, FILE *out)
     settings_destroy(&settings);
 }
 
+static void on_draft_result(void *owner, enum check_topic topic, bool is_fault, const char *line)
+{
+    if (is_fault)
+        on_check_result(owner, topic, true, line);
+}
+
+/* Checks the settings of a dry run in this child process, and writes the faults to `out`. It has the
+ * rights of the configuration's owner, since the agent's user has not got its own yet. Files in conf.d
+ * can complete the settings, so with those nothing is judged. */
+static void check_draft(const struct setup *setup, FILE *out)
+{
+    const struct host_user owner = {.uid = setup->config_user.uid, .gid = setup->config_user.gid};
+    char pattern[HOST_PATH_MAX];
+    glob_t found;
+    text_fit(pattern, sizeof pattern, "%s/conf.d/*.conf", setup->folder);
+    if (!install_become(&setup->host, &owner, setup->after))
+        return;
+    if (glob(pattern, 0, NULL, &found) == GLOB_NOMATCH)
+        (void)settings_check_draft(setup->after, on_draft_result, out);
+    globfree(&found);
+}
+
 /* Adds a line from on_check_result() to the notes, and counts it in `setup->faults` if it is an
  * error. A line about a key that is still to be imported is dropped. */
 static void record_check_line(struct setup *setup, const char *line)
@@ -600,7 +624,7 @@ void setup_check_config(struct setup *setup)
     (void)fflush(stdout);
     pid_t child = file ? fork() : -1;
     if (child == 0) {
-        check_as_agent_user(setup, file);
+        (setup->dry_run ? check_draft : check_as_agent_user)(setup, file);
         _exit(fflush(file) != 0);
     }
     bool good = child > 0 && waitpid(child, &status, 0) == child && status == 0;

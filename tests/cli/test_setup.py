@@ -874,6 +874,11 @@ class Kept(OneUnit):
         for words in (("--dry-run",), ()):
             self.fails(1, self.words("--yes", "--import", "no-such-key", *words), "no-such-key")
 
+    def test_a_dry_run_finds_the_same_missing_program(self):
+        for words in (("--dry-run",), ()):
+            self.assertIn("/opt/no-such-hook", self.setup_host("--pre-stop", "/opt/no-such-hook", *words, status=1).out)
+            self.assertEqual((self.root / CONF).exists(), not words)
+
     def test_wrong_answers(self):
         self.setup_host("--hours", "soon", status=1)
         self.setup_host("--user", "nobody-here", status=1)
