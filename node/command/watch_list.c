@@ -47,7 +47,7 @@ struct listing {
     struct watch_notes *notes;
     struct table table;
     uint32_t line; /* the number of the one that is being read */
-    struct noted_lines without_agent, with_more, shifted;
+    struct noted_lines without_agent, with_more, shifted, commented;
 };
 
 /* Replaces the no-break spaces and typographic quotation marks of word processors by blanks, and
@@ -371,6 +371,21 @@ static bool add_row(struct listing *listing, char *row, struct fault *fault)
     return true;
 }
 
+/* Returns whether the line at the start of `text` is a comment that can also be a row: its first cell
+ * is a name such as "#paris" or is empty before a ";", and it has an address in the agents' column. */
+static bool is_doubtful_comment(const char *text, struct column agents)
+{
+    bool is_name = *text == '#' && agents.number > 0 && !isspace((unsigned char)text[1]);
+    if (!agents.separator || !is_decoration(text) || !(is_name || *text == agents.separator))
+        return false;
+    char *copy = strndup(text, strcspn(text, "\n"));
+    assert(copy);
+    const char *cell = cut_cell(copy, agents.separator, agents.number);
+    bool has_address = contains_address(cell, strlen(cell));
+    free(copy);
+    return has_address;
+}
+
 static uint32_t count_cell_breaks(const char *line)
 {
     uint32_t count = 0;
@@ -387,6 +402,8 @@ static bool add_lines(struct listing *listing, char *text, size_t size, struct f
     join_lines_of_cells(text);
     uint32_t headings = count_heading_lines(text);
     for (uint32_t row = 1; text; row++) {
+        if (is_doubtful_comment(text, listing->table.agents))
+            note_line(&listing->commented, listing->line + 1);
         char *line = cut_next_line(&text);
         uint32_t breaks = count_cell_breaks(line);
         listing->line++;
@@ -427,6 +444,8 @@ static void print_notes(const char *path, const struct listing *listing)
 {
     print_note(path, &listing->without_agent, "left out, since there is no address in", listing);
     print_note(path, &listing->with_more, "an address is left out, since agents are read only from",
+               listing);
+    print_note(path, &listing->commented, "left out as a comment, although there is an address in",
                listing);
     print_note(path, &listing->shifted,
                "there are more cells than headings, so several addresses are taken for", listing);

@@ -88,6 +88,8 @@ class Lists(Case):
         token = b.replace("//", "//x:SECRET@")
         for content, note, urls in (
                 (f'Name,Address\n"two\nlines",{a}\nspare,\nnew,none yet\n', "line 4, line 5: left out, since there is no address in column 2", [a]),
+                (f"Name,Agent\n#paris,{token}\n# old,{token}\na,{a}\n", "line 2: left out as a comment", [a]),
+                (f"Name;Agent\na;{a}\n; {token}\n", "line 3: left out as a comment", [a]),
                 (f"Name,Agent,Spare\na,{a},{token}\n", "line 2: an address is left out, since agents are read only from column 2", [a]),
                 (f'Name,Agent\n"b,{token}\nrack 19",{a}\n', "line 2: an address is left out", [a]),
                 (f"Name,RPC,Agent\nparis, rack 2,{a},{b}\nc,{a},\n" + f"d,{a},{b}\n", "line 2: there are more cells than headings", [a, b, b])):
