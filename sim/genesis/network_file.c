@@ -61,6 +61,21 @@ static const char *skip_preamble(const char *text)
                                            : text);
 }
 
+/* Returns where the content of a file begins. JSON can also stand below lines of prose, a shell's
+ * prompt or a log, unless those look like a part of it. */
+static const char *find_content(const char *text)
+{
+    const char *first = skip_preamble(text);
+    const char *member = strstr(first, "\":");
+    for (const char *line = first; member && line && line < member; line = strchr(line + 1, '\n')) {
+        const char *start = line + (*line == '\n');
+        const char *object = *start == '[' ? start + 1 + strspn(start + 1, " \t\n") : start;
+        if (*object == '{' && object[1 + strspn(object + 1, " \t\n")] == '"')
+            return memchr(first, '}', (size_t)(start - first)) || *first == '{' ? first : start;
+    }
+    return first;
+}
+
 /* Returns whether the start of a file looks like a list or table of validators. Everything else
  * goes to the genesis reader, which has the better error messages. */
 static bool looks_like_validator_list(const char *text)
@@ -70,7 +85,7 @@ static bool looks_like_validator_list(const char *text)
     static const char *const powers[] = {
         "\"valkey\"", "\"val_key\"",     "\"power\"", "\"voting_power\"",
         "\"tokens\"", "\"votingPower\"", NULL};
-    const char *first = skip_preamble(text), *end = strchr(first, '\n');
+    const char *first = find_content(text), *end = strchr(first, '\n');
     if (contains_any(text, genesis) ||
         (strstr(text, "\"chain_id\"") && !contains_any(text, stakes)))
         return false;
@@ -198,14 +213,14 @@ static uint32_t remove_zero_bytes(char *text, size_t *size, struct network_readi
 static bool parse_validator_list(char *text, size_t size, const struct file_job *job,
                                  char error[INPUT_ERROR_MAX])
 {
-    const char *first = skip_preamble(text);
+    const char *first = find_content(text);
     bool json = *first == '{' || *first == '[';
     bool yaml = !json && (strstr(text, "\n  tokens:") || strstr(text, "voting_power:") ||
                           strstr(text, "val_key:"));
     struct validator_rows rows = {.count = 0};
     json_t *documents = NULL;
     if (json)
-        documents = parse_json_documents(text, size, error);
+        documents = parse_json_documents(first, size - (size_t)(first - text), error);
     else if (yaml)
         documents = rows_parse_yaml(text, size, error);
     bool good = json || yaml ? documents && rows_read_answers(documents, &rows, job->reading, error)
@@ -256,6 +271,22 @@ static bool file_is_workbook(int descriptor)
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
         if (memmem(head, (size_t)got, parts[i], strlen(parts[i])))
             return true;
+    return false;
+}
+
+/* Reads the open file as a genesis. That reader also unpacks, so it gets a list of validators that is
+ * in an archive, and would blame the list's keys. */
+static bool read_genesis_file(const struct file_job *job, int descriptor, struct fault *fault)
+{
+    char head[2] = "";
+    bool is_packed = pread(descriptor, head, sizeof head, 0) > 0 &&
+                     (memcmp(head, "\x1F\x8B", 2) == 0 || memcmp(head, "PK", 2) == 0);
+    if (genesis_read(state_open_file(job->path, descriptor, fault), job->genesis, fault))
+        return true;
+    if (is_packed && strstr(fault->text, ": validators[0].pub_key: missing"))
+        return fault_set(
+            fault, "%s: it is compressed, and is no genesis; unpack a list of validators first",
+            text_brief(job->path).text);
     return false;
 }
 
@@ -314,7 +345,7 @@ static bool read_network_file(const struct file_job *job, struct fault *fault)
     bool workbook = file_is_workbook(file);
     job->reading->is_genesis = !workbook && !file_is_validator_list(file);
     if (job->reading->is_genesis)
-        return genesis_read(state_open_file(path, file, fault), job->genesis, fault);
+        return read_genesis_file(job, file, fault);
     bool good = workbook ? fault_set(fault,
                                      "%s: it is a spreadsheet's workbook; save the sheet with the "
                                      "validators as CSV, and pass that file",

@@ -4,6 +4,7 @@
 """
 import base64
 import csv
+import gzip
 import hashlib
 import io
 import json
@@ -74,9 +75,13 @@ class Answers(unittest.TestCase):
     def test_lists_with_a_fence_a_comment_or_a_zero_byte(self):
         listed = json.dumps({"validators": [make_validator(i, 20 + i) for i in range(20)]}, indent=1)
         table = "name,power\n" + "".join(f"v{i},{20 + i}\n" for i in range(20))
-        for plain, saved in ((listed, f"```json\n{listed}\n```\n"), (listed, f"// today\n/* by\nhand */\n{listed}\n# end\n"), (table, table.replace("v7", "v\x007"))):
+        for plain, saved in ((listed, f"```json\n{listed}\n```\n"), (listed, f"// today\n/* by\nhand */\n{listed}\n# end\n"),
+                             (listed, f"$ noded q staking validators\n[INFO] hello\n{listed}"), (listed, f"Here it is:\n```\n{listed}\n```\n"), (table, table.replace("v7", "v\x007"))):
             expected, found = (simulate_rows("--genesis", write_file("set", text), "--upgrade", "switch")[0] for text in (plain, saved))
             self.assertEqual(found | {"wall_s": 0}, expected | {"wall_s": 0})
+        with gzip.open("set.gz", "wt", encoding="utf-8") as file:
+            json.dump({"validators": [{"tokens": "20"}]}, file)
+        self.assertIn("it is compressed", run_simulator("--genesis", "set.gz", status=1).stderr)
         for gap, members in (("v7,27", 19), ("7\nv8,", 18)):
             path = write_file("set", table.replace(gap, "\0" * 5))
             self.assertEqual(simulate_rows("--genesis", path, "--upgrade", "switch")[0]["members"], members)
