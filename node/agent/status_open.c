@@ -46,7 +46,7 @@ static int64_t count_misses_left_now(const struct agent *agent)
         return left;
     struct height h = view_head(view);
     for (uint32_t i = 0; i + 2 < VIEW_BLOCKS_KEPT && view_pulse(view, h); i++, h.n--) {
-        if (left <= 0 || h.n <= (uint64_t)counted)
+        if (left <= 0 || h.n < (uint64_t)counted) /* that is the height after the chain's answer */
             break;
         left -= turns_sign(view, agent->core.self, h) == '0' && !feed_has_voted_nil(&known, h);
     }

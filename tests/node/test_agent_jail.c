@@ -243,7 +243,7 @@ static void the_page_counts_misses_since_the_chain_was_asked(void **state)
     (void)state;
     miss_blocks_and_sign(3, 2);
     set_missed(3);
-    facts->self_at.height = (int64_t)view_head(agent_view(desk_agent)).n;
+    facts->self_at.height = (int64_t)view_head(agent_view(desk_agent)).n + 1;
     assert_int_equal(get_misses_left_on_page(), 117);
 
     miss_blocks_and_sign(10, 2);
