@@ -51,12 +51,13 @@ stagger_pytest(test_patch_file long 600 test_patch_file.py)
 stagger_pytest(test_slow_version long 600 test_slow_version.py ON_CLOCK)
 stagger_pytest(test_proposals long 600 test_proposals.py ON_CLOCK)
 stagger_pytest(test_upgrade_migrates long 300 test_upgrade_script.py ONLY Migrates)
-stagger_pytest(test_upgrade_left_behind long 900 test_upgrade_left_behind.py PROPERTIES COST 370)
+stagger_pytest(test_upgrade_left_behind long 900 test_upgrade_left_behind.py ON_CLOCK)
 stagger_pytest(test_upgrade_supervised long 900 test_upgrade_supervised.py ON_CLOCK)
 stagger_pytest(test_second_signer run 600 test_second_signer.py ONLY Maintenance)
 stagger_pytest(test_second_signer_all long 1200 test_second_signer.py EXCEPT Maintenance)
 stagger_pytest(test_start_gate long 600 test_start_gate.py)
-stagger_pytest(test_upgrade_single_validator long 1800 test_upgrade_single_validator.py PROPERTIES COST 600)
+stagger_pytest(test_upgrade_single_validator long 1800 test_upgrade_single_validator.py EXCEPT Clock ON_CLOCK)
+stagger_pytest(test_upgrade_wrong_clock long 600 test_upgrade_single_validator.py ONLY Clock)
 
 # --- nodes that are not validators ---
 

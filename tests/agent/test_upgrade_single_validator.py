@@ -236,19 +236,6 @@ class Alone(Upgraded):
         self.agent.start()
         poll(lambda: self.history()[0]["verdict"] == "pass", "it was installed by hand", PATIENCE_S, 0.5)
 
-    @unittest.skipUnless(FAKETIME, "no libfaketime here (Debian's package faketime)")
-    def test_clock_behind(self) -> None:
-        """The host's clock is late, but the blocks show that the plan's time has come."""
-        for program in self.home.glob("cosmovisor/**/bin/node"):  # the devnet's nodes are part of the chain's clock
-            program.write_text(program.read_text().replace("\n", "\nunset LD_PRELOAD\n", 1))
-        clock = self.agent.place / "clock"
-        clock.write_text("-1800\n")
-        self.agent.env = clock_of(clock)
-        self.agent.start()
-        self.agent.runs()
-        self.propose(GOOD, 1, "alone-2")
-        self.wait_on("alone-2", 3)
-
     def test_ended_again_and_again(self) -> None:
         """The upgrade completes if the command is restarted, wherever Ctrl-C interrupted it."""
         chance = random.Random(7)
@@ -273,6 +260,21 @@ class Alone(Upgraded):
         self.assertGreater(hit, 2)
         self.assertEqual([(upgrade["verdict"], upgrade["attempts"]) for upgrade in self.history()], [("pass", 1)])
         self.assertEqual(self.seen()[0], "alone-2")
+
+
+class Clock(Upgraded):
+    @unittest.skipUnless(FAKETIME, "no libfaketime here (Debian's package faketime)")
+    def test_clock_behind(self) -> None:
+        """The host's clock is late, but the blocks show that the plan's time has come."""
+        for program in self.home.glob("cosmovisor/**/bin/node"):  # the devnet's nodes are part of the chain's clock
+            program.write_text(program.read_text().replace("\n", "\nunset LD_PRELOAD\n", 1))
+        clock = self.agent.place / "clock"
+        clock.write_text("-1800\n")
+        self.agent.env = clock_of(clock)
+        self.agent.start()
+        self.agent.runs()
+        self.propose(GOOD, 1, "alone-2")
+        self.wait_on("alone-2", 3)
 
 
 class WithoutGossip(Upgraded):
