@@ -6,6 +6,7 @@ what would only show itself in the middle of a turn is a warning there. All of i
 """
 import base64
 import contextlib
+import json
 import os
 import shutil
 import signal
@@ -18,7 +19,7 @@ import unittest
 from tests.support.agent_case import FAKETIME, Agent, Proxy, clock_of, node_down
 from tests.support.net import STAGGER, Devnet, need_stagger, poll
 from tests.support.protobuf import field
-from tests.support.rpc_server import RpcError
+from tests.support.rpc_server import Reply, RpcError, envelope
 from tests.reference.tx_vectors import any_of
 from tests.support.wire import Account, balance_of, enable, pause, record_of, submit_upgrade, trustee, vote
 
@@ -409,9 +410,8 @@ class Warnings(Case):
 
     def test_blocks_that_come_slowly(self):
         """A busy disk, a node on another host: what takes longer than the agent's patience is read to its end all the same."""
-        def slowly(_params, answer):
-            time.sleep(1)
-            return answer
+        def slowly(_params, answer):  # a sleep would hold up the proxy's other replies too, some of them beyond chain.timeout
+            return Reply(envelope(json.dumps(answer).encode()), delay_s=6)
         self.net.wait_height(24)
         with Proxy(self.net.urls[0], {"block": slowly, "block_results": slowly}) as node:
             agent = self.agent(settings={"chain.node": node.here, "chain.others": None})
