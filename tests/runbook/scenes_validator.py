@@ -410,7 +410,7 @@ def repaired(world: World) -> None:
     net = world.devnet()
     world.ready()
     net.node("kill", 0)
-    world.until(lambda: world.shows("does not answer"), "it is missed")
+    world.until(lambda: world.status()["concerns"], "it is missed")  # the headline says so before there is an alarm to end
     net.node("start", 0)
 
 
