@@ -15,6 +15,7 @@ add_library(stagger_coord STATIC
     group.c
     key.c
     key_history.c
+    life.c
     lots.c
     member.c
     open.c

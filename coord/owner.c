@@ -45,6 +45,15 @@ enum owner_goal owner_goal_for_step(enum coord_step_kind step)
     return goals[step];
 }
 
+enum coord_step_kind owner_get_asked_step(enum owner_goal goal)
+{
+    static const enum coord_step_kind steps[WANT_COUNT] = {[WANT_STOP] = STEP_STOP,
+                                                           [WANT_INSTALL] = STEP_REINIT,
+                                                           [WANT_START] = STEP_START,
+                                                           [WANT_RESTORE] = STEP_RESTORE};
+    return steps[goal];
+}
+
 enum coord_step_kind owner_get_driver_step(enum owner_step step)
 {
     static const enum coord_step_kind steps[OWNER_STEP_COUNT] = {[OWNER_STOP] = STEP_STOP,
@@ -133,14 +142,18 @@ static enum owner_reason get_reason(enum owner_cause cause)
     return reasons[cause];
 }
 
-/* Begins the change that this part has asked for. */
+/* Begins the change that this part has asked for. A turn gets the step that the life of its version has for that. */
 static struct owner_action begin_change(struct owner_record *record,
                                         const struct owner_sight *sight, enum owner_cause cause)
 {
     enum owner_goal goal = record->wanted[cause];
     record->wanted[cause] = WANT_NOTHING;
-    record->doing = (struct owner_change){
-        .cause = cause, .goal = goal, .steps_left = list_steps(record, sight, goal)};
+    record->doing = (struct owner_change){.cause = cause, .goal = goal};
+    if (cause == CAUSE_TURN) {
+        record->doing.event = life_judge_request(&record->life, &sight->versions, sight->turn_step);
+        goal = owner_goal_for_step(life_find_row(record->life.stage, record->doing.event).step);
+    }
+    record->doing.steps_left = list_steps(record, sight, goal);
     return begin_next_step(record, get_reason(cause));
 }
 

@@ -8,7 +8,8 @@
  *
  * The other parts only say which goal they have. The owner turns a goal into a change, which is a
  * list of steps, and runs one change at a time. The caller stores the record, carries out the
- * action, reports the end of a step with owner_end_step(), and asks again.
+ * action, reports the end of a step with owner_end_step(), and asks again. The step that a turn gets
+ * comes from the table of a version's life (life.h).
  *
  * Example: `reboot --now` comes while a turn waits for the node that it has started. The owner
  * interrupts that START, begins a STOP for the restart, and then the turn's START again. The turn
@@ -20,6 +21,7 @@
 
 #include "coord/request.h"
 #include "coord/era.h"
+#include "coord/life.h"
 
 /* Who wants something of the node. */
 enum owner_cause {
@@ -67,6 +69,8 @@ struct owner_change {
     enum owner_step step; /* OWNER_NO_STEP between two of them */
     uint32_t steps_left;  /* a bit for each step that has not begun */
     bool is_interrupted;
+    enum life_event
+        event; /* that a turn's step is for the version; the caller passes it to life_take_event() */
 };
 
 struct owner_record {
@@ -79,6 +83,8 @@ struct owner_record {
     enum owner_goal wanted[CAUSE_COUNT];
     struct owner_change doing;
     bool is_stopped; /* by this agent, for the ladder; a boot of the host could have started it */
+    /* This outlasts the agent too. The owner only reads it. */
+    struct life life;
 };
 
 enum owner_ladder {
@@ -108,6 +114,8 @@ struct owner_sight {
     /* the key */
     bool signs_elsewhere;  /* it has, and the operator has not released it */
     bool is_second_signer; /* and the node runs, and was not killed a moment ago */
+    /* the versions, if a turn has asked for a step */
+    struct life_sight versions;
 };
 
 enum owner_verb {
@@ -145,6 +153,8 @@ struct owner_action {
 
 /* Returns the goal with which a turn asks for this step. */
 enum owner_goal owner_goal_for_step(enum coord_step_kind step);
+/* Returns the step that a turn has asked for with this goal. */
+enum coord_step_kind owner_get_asked_step(enum owner_goal goal);
 /* Returns the driver's step that carries this one out, or STEP_NONE if the driver has no part in it. */
 enum coord_step_kind owner_get_driver_step(enum owner_step step);
 

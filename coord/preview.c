@@ -9,7 +9,10 @@
 struct preview preview_begin(const struct owner_record *record)
 {
     struct preview preview = {
-        .record = {.requests = record->requests, .versions = record->versions}};
+        .record = {.requests = record->requests,
+                   .versions = record->versions,
+                   .life = record->life},
+        .versions = {.installed = "", .previous = "", .target = "", .backup = ""}};
     (void)requests_end_outdated(&preview.record.requests);
     return preview;
 }
@@ -22,6 +25,10 @@ static void add_decided_steps(struct preview *preview, const struct owner_sight 
         assert(preview->count < PREVIEW_STEPS_MAX);
         preview->steps[preview->count++] =
             (struct preview_step){record->doing.step, record->doing.cause, action.reason};
+        life_take_event(&record->life, &preview->versions, record->doing.event);
+        life_take_event(&record->life, &preview->versions,
+                        life_judge_success(&record->life, &preview->versions,
+                                           owner_get_driver_step(record->doing.step)));
         (void)owner_end_step(record, true);
     }
 }
@@ -35,9 +42,10 @@ void preview_add_goal(struct preview *preview, enum owner_cause cause, enum owne
 static void add_turn_step(struct preview *preview, enum coord_step_kind step)
 {
     owner_ask(&preview->record, CAUSE_TURN, owner_goal_for_step(step));
-    add_decided_steps(
-        preview,
-        &(struct owner_sight){.is_turn_running = true, .is_turn_away = true, .turn_step = step});
+    add_decided_steps(preview, &(struct owner_sight){.is_turn_running = true,
+                                                     .is_turn_away = true,
+                                                     .turn_step = step,
+                                                     .versions = preview->versions});
 }
 
 void preview_add_turn(struct preview *preview, enum coord_step_kind first)

@@ -15,6 +15,7 @@ struct preview {
         enum owner_cause cause;
         enum owner_reason reason;
     } steps[PREVIEW_STEPS_MAX];
+    struct life_sight versions; /* the caller can set what it sees of them */
 };
 
 /* Returns an empty preview for the time when the work in progress has ended. */

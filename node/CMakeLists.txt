@@ -330,6 +330,7 @@ add_library(stagger_node STATIC
     guard/key_record.c
     guard/key_scan.c
     guard/key_start.c
+    guard/life.c
     guard/maintenance.c
     guard/progress.c
     guard/remote_signer.c
@@ -340,7 +341,6 @@ add_library(stagger_node STATIC
     guard/trial_file.c
     guard/running.c
     guard/version_name.c
-    guard/way_back.c
     guard/witness.c
     home/binary_check.c
     home/config_edit.c

@@ -86,7 +86,7 @@ static void withdraw_reboot(struct agent *agent, enum request_owner owner)
 static void settle_requests(struct agent *agent)
 {
     if (agent->turn.started && agent_is_idle(agent) && !agent_is_in_upgrade(agent) &&
-        !agent->core.memory.trial && agent->guard.trial.record.stage == TRIAL_NONE)
+        !agent->core.memory.trial && agent->owner.life.stage == LIFE_PROVEN)
         requests_settle(&agent->owner.requests);
     agent_save_record(agent);
 }

@@ -46,9 +46,9 @@ static bool makes_backup(const struct dry_run *run, enum owner_cause cause)
 {
     if (cause == CAUSE_LADDER || !runtime_makes_backups(run->agent->runtime))
         return false;
-    const char *target = run->request.target;
-    bool has_one =
-        guard_keeps_backup(run->agent, target) && !guard_restores_before(run->agent, target);
+    const struct life *life = &run->agent->owner.life;
+    const struct life_sight *sight = &run->preview.versions;
+    bool has_one = life_keeps_backup(life, sight) && !life_restores_before(life, sight);
     return cause == CAUSE_HEIGHT || (is_new_version(run) && !has_one);
 }
 
@@ -65,8 +65,6 @@ static void describe_preview(struct dry_run *run)
                                               .upgrade = next->cause == CAUSE_LADDER,
                                               .is_switch = next->cause == CAUSE_HEIGHT},
                                       .restores = undo_get_backup_name(run->agent, request)};
-        if (next->step == OWNER_INSTALL && request->restore)
-            step.job.step = guard_choose_return_step(request->target);
         step.backs_up = next->step == OWNER_INSTALL && makes_backup(run, next->cause);
         run->backs_up |= step.backs_up;
         if (next->step == OWNER_PUT_DATA)
@@ -314,6 +312,19 @@ static void add_versions(const struct dry_run *run, json_t *answer)
     json_set(answer, "reported_version", json_some(sight_get_version(run->agent)));
 }
 
+/* Has the preview see the versions as they would be once the request is accepted. */
+static void aim_preview(struct dry_run *run)
+{
+    const struct agent_request *request = &run->request;
+    struct life_sight *sight = &run->preview.versions;
+    *sight = guard_gather_life_sight(run->agent);
+    sight->target = request->target;
+    sight->is_reboot = request->question != ASK_PAUSE;
+    if (request->question == ASK_REBOOT)
+        (void)life_note_request(&run->preview.record.life, request->takes_way_back,
+                                *request->target != '\0', request->restore);
+}
+
 static json_t *build_answer(const struct agent *agent, const struct agent_request *request)
 {
     struct dry_run run = {.agent = agent,
@@ -327,6 +338,7 @@ static json_t *build_answer(const struct agent *agent, const struct agent_reques
     run.request.restore |= !is_upgrade && agent_names_previous_version(agent, request);
     if (!is_upgrade && agent_undoes_own_turn(agent, request))
         run.request.question = ASK_CANCEL;
+    aim_preview(&run);
     if (is_upgrade && settings_chain(agent->settings)->plans_have_time && request->height == 0) {
         describe_timed_upgrade(&run);
     } else if (is_upgrade) {

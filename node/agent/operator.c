@@ -58,7 +58,7 @@ static bool is_covered(const struct agent *agent, enum owner_routine routine)
         .ends_with_boot = *agent->turn.until_boot != '\0',
         .is_return_queued =
             guard_is_way_back_queued(agent) ||
-            (agent->guard.trial.record.wants_return && agent->core.memory.errand == ERRAND_REBOOT)};
+            (agent->owner.life.wants_return && agent->core.memory.errand == ERRAND_REBOOT)};
     return owner_covers_routine(&sight, routine);
 }
 
@@ -182,16 +182,10 @@ static void answer(struct agent *agent, struct control_client *client,
 static json_t *obey_reboot(struct agent *agent, const struct agent_request *request, bool is_return)
 {
     struct trial_record *record = &agent->guard.trial.record;
-    enum way_back_stage way = record->way_back.stage;
-    if (request->takes_way_back)
-        way = WAY_BACK_TAKEN;
-    else if (way == WAY_BACK_TAKEN && *request->target && !is_return)
-        way = WAY_BACK_OPEN;
-    if (record->is_waived != request->no_budget || record->wants_return != is_return ||
-        record->way_back.stage != way) {
-        record->way_back.stage = way;
+    bool has_changed = life_note_request(&agent->owner.life, request->takes_way_back,
+                                         *request->target != '\0', is_return);
+    if (has_changed || record->is_waived != request->no_budget) {
         record->is_waived = request->no_budget;
-        record->wants_return = is_return;
         guard_save_trial(agent);
     }
     guard_set_failure_past(agent, false);

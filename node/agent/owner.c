@@ -30,7 +30,7 @@ void agent_begin_held_stop(struct agent *agent)
 {
     wake_stop(agent->node.wake);
     agent->node.held = false;
-    runtime_step(agent->runtime, agent->node.carried_step);
+    runtime_step(agent->runtime, agent->node.step);
 }
 
 void agent_runtime_block(struct agent *agent)
@@ -54,14 +54,21 @@ static void leave_version_to_plan(struct agent *agent)
         agent_say(agent, LEVEL_BROKEN, "%s", fault.text);
 }
 
-static void begin_turn_step(struct agent *agent, enum coord_step_kind step)
+/* Records what the step means for the version, and begins it. Returns false if that cannot be recorded. */
+static bool begin_turn_step(struct agent *agent, enum coord_step_kind step, struct fault *fault)
 {
     struct agent_node *node = &agent->node;
+    const struct owner_change doing = agent->owner.doing;
+    const struct way_back *way = &agent->owner.life.way_back;
     uint32_t attempts = agent->core.memory.attempts;
-    if (step == STEP_REINIT)
-        leave_version_to_plan(agent);
+    if (life_takes_way_back(doing.event) &&
+        !runtime_recall_way_back(agent->runtime, way->previous, way->backup))
+        return fault_set(fault, "nothing was done: the backup to restore cannot be noted");
+    guard_take_event(agent, doing.event);
+    if (step == STEP_REINIT || step == STEP_RESTORE)
+        guard_forget_failure_cause(agent);
+    node->facts.at_height = guard_has_reached_upgrade(agent);
     node->facts.plain = false;
-    node->carried_step = guard_begin_step(agent, step);
     node->facts.attempt = attempts + 1;
     node->held = step == STEP_STOP && is_last_signature_due(agent);
     if (step == STEP_STOP) {
@@ -70,12 +77,13 @@ static void begin_turn_step(struct agent *agent, enum coord_step_kind step)
     }
     if (step == STEP_STOP && attempts == 0)
         node->failure[0] = '\0'; /* of an earlier turn */
-    if (step == STEP_RESTORE && attempts == 0)
+    if (doing.goal == WANT_RESTORE && attempts == 0)
         memcpy(node->cause, node->failure, sizeof node->cause);
     if (node->held)
         wake_set(node->wake, LAST_SIGNATURE_MS);
     else
-        runtime_step(agent->runtime, node->carried_step);
+        runtime_step(agent->runtime, step);
+    return true;
 }
 
 /* --- a step that changes no version --- */
@@ -156,18 +164,21 @@ static void begin_step(struct agent *agent)
     const struct owner_change doing = agent->owner.doing;
     enum coord_step_kind step = owner_get_driver_step(doing.step);
     struct fault fault;
-    agent->node.step = agent->node.carried_step = step;
+    bool has_begun = true;
+    agent->node.step = step;
     agent->node.step_ms = zclock_mono();
     agent->node.facts.must_not_sign = guard_signs_elsewhere(agent);
-    if (step == STEP_START && agent->owner.owes_start)
+    if ((step == STEP_START || step == STEP_RESTORE) && agent->owner.owes_start)
         restart_note_start(agent);
     if (step == STEP_NONE)
         upgrade_begin_work(agent);
     else if (doing.cause == CAUSE_TURN)
-        begin_turn_step(agent, step);
+        has_begun = begin_turn_step(agent, step, &fault);
     else if (doing.cause == CAUSE_RESTART || doing.cause == CAUSE_SETTING)
         begin_restart_step(agent, step);
-    else if (!begin_upgrade_step(agent, step, &fault))
+    else
+        has_begun = begin_upgrade_step(agent, step, &fault);
+    if (!has_begun)
         agent_end_step(agent, false, fault.text);
 }
 
@@ -236,12 +247,22 @@ static bool end_outdated_requests(struct agent *agent)
     if (!runtime_aim_instead(agent->runtime, "", NULL))
         return false;
     agent_say_outdated(agent, late);
-    agent->guard.trial.record.wants_return = false;
+    agent->owner.life.wants_return = false;
     cancel.operator.command = COMMAND_CANCEL;
     if (requests_end_outdated(&agent->owner.requests) &&
         can_cancel_queued_turn(&agent->core.memory))
         agent_event(agent, &cancel);
     return true;
+}
+
+/* Adds the versions for a turn that asks for a step. Before an installation, its request is checked against what has happened since. */
+static void add_versions(struct agent *agent, struct owner_sight *sight)
+{
+    if (sight->turn_step == STEP_REINIT && agent->owner.doing.cause == CAUSE_NONE) {
+        leave_version_to_plan(agent);
+        guard_check_way_back(agent);
+    }
+    sight->versions = guard_gather_life_sight(agent);
 }
 
 static struct owner_sight gather_sight(struct agent *agent)
@@ -258,6 +279,8 @@ static struct owner_sight gather_sight(struct agent *agent)
                                 .signs_elsewhere = guard_signs_elsewhere(agent),
                                 .is_second_signer = is_kill_due(agent)};
     upgrade_add_sight(agent, &sight);
+    if (agent->owner.wanted[CAUSE_TURN] != WANT_NOTHING)
+        add_versions(agent, &sight);
     sight.runs = (sight.is_in_maintenance || sight.is_stuck) && guard_is_node_seen_running(agent);
     return sight;
 }
@@ -323,44 +346,46 @@ static bool is_disk_at_fault(struct agent *agent, const char *text)
 static void note_driver_step(struct agent *agent, bool ok, const char *text)
 {
     struct agent_node *node = &agent->node;
-    enum coord_step_kind step = node->step, carried = node->carried_step;
-    node->step = node->carried_step = STEP_NONE;
+    enum coord_step_kind step = node->step;
+    node->step = STEP_NONE;
     node->percent = -1;
     node->facts.is_switch = node->facts.is_restart = false;
     node->facts.backup = RUNTIME_BACKUP_NEW;
-    guard_end_step(agent, carried, ok);
+    guard_end_step(agent, step, ok);
     agent->guard.signing.was_stopped |= ok && step == STEP_STOP;
     guard_poll_signing_state(agent, true);
     agent_say(agent, ok ? LEVEL_INFO : LEVEL_UNUSUAL, "%s", text);
-    if (ok && step == STEP_RESTORE)
+    if (ok && agent->owner.doing.goal == WANT_RESTORE)
         memcpy(node->failure, node->cause, sizeof node->failure);
-    if (ok && (carried == STEP_START || carried == STEP_RESTORE) && agent->turn.started)
+    if (ok && (step == STEP_START || step == STEP_RESTORE) && agent->turn.started)
         agent_node_restarted(agent);
 }
 
-/* Tells the turn how its step has ended. If a rollback was only a start, because of an upgrade, the
- * trial ends. Once that upgrade has ended it, the turn's failure no longer matters either. */
-static void tell_turn(struct agent *agent, struct coord_event event, enum coord_step_kind carried)
+/* Tells the turn how the step that it has asked for has ended. If a rollback was only a start, because
+ * of an upgrade, the trial ends. Once that upgrade has ended it, the turn's failure no longer matters either. */
+static void tell_turn(struct agent *agent, const struct owner_change *done, bool ok,
+                      bool is_withdrawn)
 {
-    bool was_barred =
-        event.runtime.ok && event.runtime.step == STEP_RESTORE && carried == STEP_START;
-    if (!event.runtime.ok && event.runtime.step == STEP_START &&
+    struct coord_event event = {.kind = is_withdrawn ? EVENT_WITHDRAWN : EVENT_RUNTIME,
+                                .runtime = {owner_get_asked_step(done->goal), ok}};
+    bool was_barred = ok && done->goal == WANT_RESTORE && done->step == OWNER_START;
+    if (!ok && done->goal == WANT_START && done->step == OWNER_START &&
         agent->guard.cause.signer.has_caused_exit) {
         event.runtime.step = STEP_NONE; /* the start is repeated, and not counted */
         event.runtime.ok = true;
     }
     agent_event(agent, &event);
-    if (was_barred && agent->guard.trial.record.stage == TRIAL_NONE)
+    if (was_barred && agent->owner.life.stage == LIFE_PROVEN)
         agent_event(agent, &(struct coord_event){.kind = EVENT_UPGRADED});
     else if (was_barred)
-        guard_drop_trial(agent);
+        guard_take_event(agent, LIFE_OVERTAKEN);
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): see begin_step(). */
 void agent_end_step(struct agent *agent, bool ok, const char *text)
 {
     const struct owner_change done = agent->owner.doing;
-    enum coord_step_kind step = agent->node.step, carried = agent->node.carried_step;
+    enum coord_step_kind step = agent->node.step;
     bool is_withdrawn = step == STEP_STOP && done.cause != CAUSE_RESTART && group_end_stop(agent);
     bool is_upgrade = owner_is_upgrade(&done);
     bool was_restarting = agent->owner.owes_start;
@@ -379,10 +404,7 @@ void agent_end_step(struct agent *agent, bool ok, const char *text)
     if (is_over && is_upgrade)
         upgrade_end_change(agent, &done, ok, is_late, text);
     if (is_over && done.cause == CAUSE_TURN && !is_late)
-        tell_turn(agent,
-                  (struct coord_event){.kind = is_withdrawn ? EVENT_WITHDRAWN : EVENT_RUNTIME,
-                                       .runtime = {step, ok}},
-                  carried);
+        tell_turn(agent, &done, ok, is_withdrawn);
     agent_decide_now(agent);
     agent_changed(agent);
 }

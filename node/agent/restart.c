@@ -45,7 +45,7 @@ json_t *restart_find_refusal(const struct agent *agent, const struct agent_reque
 {
     bool is_starting = runtime_is_starting(agent->runtime);
     bool is_changing = agent->node.step != STEP_NONE || agent->core.memory.step == STEP_REINIT ||
-                       agent->guard.trial.record.stage == TRIAL_RETURNING;
+                       agent->owner.life.stage == LIFE_RETURNING;
     json_t *refusal = upgrade_refusal(agent, "restart");
     if (refusal || (is_starting && request->now))
         return refusal;
@@ -109,7 +109,7 @@ void restart_node(struct agent *agent)
 static bool is_plain_reboot_queued(const struct agent *agent)
 {
     const struct coord_memory *memory = &agent->core.memory;
-    bool does_more = *runtime_target(agent->runtime) || agent->guard.trial.record.wants_return ||
+    bool does_more = *runtime_target(agent->runtime) || agent->owner.life.wants_return ||
                      settings_given(agent->settings, SETTING_COMMAND_REINIT) ||
                      settings_bool(agent->settings, SETTING_COMMAND_REBOOTS_HOST);
     return agent_hears_commands(agent) && memory->errand == ERRAND_REBOOT &&

@@ -239,7 +239,7 @@ json_t *agent_trial_json(const struct agent *agent)
         return json_null();
     write_missing_proof(agent, needs, sizeof needs);
     return json_pack("{s:o, s:o, s:b, s:s, s:o, s:o?, s:I, s:I}", "version",
-                     json_some(trial->record.version), "previous",
+                     json_some(agent->owner.life.version), "previous",
                      json_some(runtime_previous(agent->runtime)), "can_return",
                      guard_can_roll_back(agent), "needs", needs, "missed",
                      json_number(account->missed + trial->unseen), "budget",

@@ -46,7 +46,7 @@ static json_t *refuse_across_upgrade(const struct agent *agent)
 static json_t *refuse_second_rollback(const struct agent *agent)
 {
     char patch[SHELL_TEXT_MAX];
-    (void)shell_quote_word(agent->guard.trial.record.way_back.patch, patch);
+    (void)shell_quote_word(agent->owner.life.way_back.patch, patch);
     return json_refusal(
         COMMAND_REFUSED, "nothing",
         "the latest patch, %.200s, is undone already: `stagger reboot --to NAME` installs any "
@@ -60,7 +60,7 @@ static json_t *refuse_closed_way(const struct agent *agent, const struct way_bac
     const char *installed = runtime_installed(agent->runtime);
     char text[FAULT_MAX];
     if (way->stage == WAY_BACK_CLOSED || way->era != agent->owner.requests.era ||
-        agent->guard.trial.record.has_switched ||
+        agent->owner.life.has_switched ||
         (*way->previous && target_is_obsolete(agent, way->previous, text, sizeof text)))
         return refuse_across_upgrade(agent);
     if (way->stage == WAY_BACK_USED)
@@ -106,7 +106,7 @@ static json_t *refuse_incomplete_way(const struct agent *agent, const struct way
 
 static json_t *resolve_after_trial(const struct agent *agent, struct agent_request *request)
 {
-    const struct way_back *way = &agent->guard.trial.record.way_back;
+    const struct way_back *way = &agent->owner.life.way_back;
     const char *queued = status_compute(agent).target;
     if (*queued && !guard_is_way_back_queued(agent))
         return json_refusal(COMMAND_REFUSED, "busy",
@@ -138,17 +138,17 @@ static json_t *resolve_during_trial(const struct agent *agent, struct agent_requ
 
 void undo_join_queued_rollback(const struct agent *agent, struct agent_request *request)
 {
-    const struct trial_record *record = &agent->guard.trial.record;
+    const struct life *life = &agent->owner.life;
     if (request->question != ASK_REBOOT || !*request->target || !agent->runtime ||
-        !guard_is_way_back_queued(agent) || strcmp(request->target, record->way_back.previous) != 0)
+        !guard_is_way_back_queued(agent) || strcmp(request->target, life->way_back.previous) != 0)
         return;
     request->takes_way_back = true;
-    request->restore = record->wants_return;
+    request->restore = life->wants_return;
 }
 
 json_t *undo_resolve_request(const struct agent *agent, struct agent_request *request)
 {
-    const struct trial_record *record = &agent->guard.trial.record;
+    const struct life *life = &agent->owner.life;
     if (!agent->runtime || !runtime_traits(agent->runtime)->starts)
         return json_refusal(COMMAND_REFUSED, "no-runtime",
                             "runtime.driver is none, so this agent has installed nothing: use "
@@ -159,11 +159,11 @@ json_t *undo_resolve_request(const struct agent *agent, struct agent_request *re
     if (guard_awaits_key_release(agent))
         return agent_refuse_while_key_is_held(agent,
                                               &(struct agent_request){.question = ASK_REBOOT});
-    if (record->stage == TRIAL_RETURNING ||
-        (record->wants_return && !coord_between_turns(agent->core.memory.state)))
+    if (life->stage == LIFE_RETURNING ||
+        (life->wants_return && !coord_between_turns(agent->core.memory.state)))
         return json_pack("{s:b, s:s}", "ok", 1, "text",
                          "the previous version is returning already: `stagger status` shows when");
-    if (guard_is_way_back_on_trial(agent))
+    if (life_is_way_back_on_trial(life))
         return refuse_second_rollback(agent);
     return guard_is_patch_on_trial(agent) ? resolve_during_trial(agent, request)
                                           : resolve_after_trial(agent, request);
@@ -209,19 +209,21 @@ static void list_data_losses(const struct agent *agent, const char *name, uint64
 const char *undo_get_backup_name(const struct agent *agent, const struct agent_request *request)
 {
     struct backup_node node;
-    const char *name = request->takes_way_back ? agent->guard.trial.record.way_back.backup
+    const char *name = request->takes_way_back ? agent->owner.life.way_back.backup
                                                : runtime_get_backup_name(agent->runtime);
+    struct life_sight sight = guard_gather_life_sight(agent);
+    sight.target = request->target;
     bool restores = request->restore || (request->question == ASK_REBOOT &&
-                                         guard_restores_before(agent, request->target));
+                                         life_restores_before(&agent->owner.life, &sight));
     return restores && guard_read_backup(agent, name, &node) ? name : "";
 }
 
 json_t *undo_list_losses(const struct agent *agent, const struct agent_request *request)
 {
-    const struct trial_record *record = &agent->guard.trial.record;
+    const struct life *life = &agent->owner.life;
     bool is_later = request->takes_way_back;
-    const char *patch = is_later ? record->way_back.patch : record->version;
-    const char *previous = is_later ? record->way_back.previous : runtime_previous(agent->runtime);
+    const char *patch = is_later ? life->way_back.patch : life->version;
+    const char *previous = is_later ? life->way_back.previous : runtime_previous(agent->runtime);
     const char *name = undo_get_backup_name(agent, request);
     struct backup_node node;
     json_t *losses = json_array();

@@ -24,7 +24,7 @@ static const char *describe_driver_step(const struct agent *agent, enum coord_st
     const char *target = runtime_target(agent->runtime);
     if (step == STEP_STOP)
         return runtime_health(agent->runtime) == RUNTIME_DOWN ? "" : "stopping the node";
-    if (step == STEP_RESTORE || agent->guard.trial.record.stage == TRIAL_RETURNING)
+    if (step == STEP_RESTORE || agent->owner.life.stage == LIFE_RETURNING)
         return RESTORING;
     if (step == STEP_START)
         return STARTING;

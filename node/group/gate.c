@@ -16,7 +16,7 @@ static bool installs_version(const struct agent *agent)
         agent_upgrade_has_node(agent))
         return false;
     const char *target = runtime_target(agent->runtime);
-    return *target && !(guard_is_on_trial(agent) && agent->guard.trial.record.wants_return);
+    return *target && !(guard_is_on_trial(agent) && agent->owner.life.wants_return);
 }
 
 static bool has_halted_for_upgrade(const struct agent *agent)

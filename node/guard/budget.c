@@ -80,7 +80,7 @@ bool guard_has_trial_fixed_node(const struct agent *agent)
     const struct trial_record *record = &agent->guard.trial.record;
     enum backup_health health = classify_node_health(agent, count_signatures(agent));
     bool still_signs = health == BACKUP_SIGNING && agent->guard.trial.evidence.signatures > 0;
-    return record->stage == TRIAL_INSTALLED && record->health == BACKUP_STUCK &&
+    return agent->owner.life.stage == LIFE_ON_TRIAL && record->health == BACKUP_STUCK &&
            (record->has_signed_last || still_signs || agent_is_follower(agent)) &&
            (health == BACKUP_SIGNING || health == BACKUP_IN_SYNC);
 }
@@ -125,7 +125,7 @@ void guard_begin_budget(struct agent *agent)
             ? (struct instant){0}
             : agent_now();
     record->rests_since.ms = 0;
-    record->has_signed_last = record->has_started = record->is_unrestored = false;
+    record->has_signed_last = record->is_unrestored = false;
 }
 
 void guard_reinstate_budget(struct agent *agent)
@@ -155,7 +155,7 @@ static void track_past_signatures(struct agent *agent, struct instant time, bool
     if (!is_signed || trial->signs_since.ms == 0)
         trial->signs_since.ms = is_signed ? time.ms : 0;
     if (is_signed && instant_since(time, trial->signs_since) >= VERDICT_PERIOD_MS &&
-        trial->record.stage == TRIAL_INSTALLED &&
+        agent->owner.life.stage == LIFE_ON_TRIAL &&
         !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON))
         trial->is_proven = true;
 }
@@ -178,7 +178,7 @@ void guard_count_block(struct agent *agent, const struct view *view, struct heig
     struct guard_trial *trial = &agent->guard.trial;
     struct trial_record *record = &trial->record;
     const struct view_pulse *pulse = view_pulse(view, height);
-    if (record->stage == TRIAL_NONE || height.n <= record->counted.n || !pulse)
+    if (agent->owner.life.stage == LIFE_PROVEN || height.n <= record->counted.n || !pulse)
         return;
     char sign = turns_sign(view, view_find(view, agent->self.validator), height);
     const struct feed_own *own = agent_get_own_node(agent);
@@ -252,7 +252,7 @@ void guard_poll_budget(struct agent *agent)
     struct guard_trial *trial = &agent->guard.trial;
     struct trial_record *record = &trial->record;
     bool rests = agent_is_in_maintenance(agent);
-    if (record->stage == TRIAL_NONE)
+    if (agent->owner.life.stage == LIFE_PROVEN)
         return;
     if (trial->lacks_budget && agent_is_ready(agent) && count_tolerated_misses(agent) >= 0) {
         trial->lacks_budget = false;

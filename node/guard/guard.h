@@ -1,11 +1,12 @@
 /* The guard keeps a version, a command or a crash from costing the validator its place. It
- * gathers the facts for the two pure functions that decide, and keeps what has to outlast the
+ * gathers the facts for the pure functions that decide, and keeps what has to outlast the
  * agent.
  *
  *     progress.c  do the chain and the node move?    --+
  *     cause.c     why is the node stuck?             --+--> trial.c  verdict_judge()  coord/verdict.h
  *     remote_signer.c  is its signer away?           --+
  *     budget.c    which blocks has the change cost?  --+
+ *     life.c      which versions are there?          -----> the owner's table         coord/life.h
  *     signing.c   what was signed last?              --+--> start.c  start_decide()   coord/start.h
  *     key.c       does the key sign elsewhere?       --+    (key_internal.h lists its files)
  *
@@ -226,8 +227,7 @@ const char *guard_find_ignored_install(struct agent *agent, const char *version)
 
 /* Loads the record of the version's trial from owner.json. */
 void guard_load_trial(struct agent *agent);
-/* Writes the record of the version's trial to owner.json. While a trial lasts, disk space is
- * reserved for the journal. */
+/* Writes the record of the version's trial to owner.json. */
 void guard_save_trial(struct agent *agent);
 
 /* Records whether the operator has moved on from the last failed turn, by `cancel` or a maintenance. */
@@ -239,6 +239,9 @@ static inline bool guard_has_open_failure(const struct agent *agent)
     return (agent->core.memory.failed || record->is_unrestored) && !record->is_failure_past;
 }
 
+/* Allocates a file in agent.dir until the trial ends, which can be removed to let the journal record a
+ * rollback on a full disk. */
+void guard_reserve_disk_space(const struct agent *agent);
 /* Frees the disk space that was reserved for the journal during a trial. Returns false if there is
  * none. */
 bool guard_free_reserve(const struct agent *agent);
@@ -270,41 +273,38 @@ void guard_poll_budget(struct agent *agent);
 /* Returns whether its turn has taken the validator out of the set, where it misses no blocks. */
 bool guard_is_validator_paused(const struct agent *agent);
 
-/* --- way_back.c --- */
+/* --- life.c --- */
 
-/* Notes what the version on trial has replaced, as it stays. The caller saves the record. */
-void guard_note_patch_kept(struct agent *agent);
-/* Does the same as it is given up. */
-void guard_note_patch_undone(struct agent *agent);
+/* Returns the part of the sight that says which versions there are. */
+struct life_sight guard_gather_versions(const struct agent *agent);
+/* Returns all of it. */
+struct life_sight guard_gather_life_sight(const struct agent *agent);
+
+/* Passes an event to the life of the version, keeps the budget in line, and saves the record. */
+void guard_take_event(struct agent *agent, enum life_event event);
+/* Do the same for an upgrade that installs its version, for a driver's step that has succeeded, and for what is seen while no step is in progress. */
+void guard_note_switch(struct agent *agent);
+void guard_note_success(struct agent *agent, enum coord_step_kind step);
+void guard_note_rest(struct agent *agent);
+
+/* Lets a queued `stagger rollback --restore` keep the present data if its backup is gone, and says so. */
+void guard_check_way_back(struct agent *agent);
 /* Reads what a backup has recorded of the node. Returns false if there is no such backup. */
 bool guard_read_backup(const struct agent *agent, const char *name, struct backup_node *node);
-/* Puts the latest patch on trial again, for the step that `stagger rollback --restore` has asked for.
- * It does nothing for any other. The caller saves the record. */
-void guard_reopen_trial(struct agent *agent);
-/* Returns whether a version is on trial, and not a restart that command.restore could undo. */
 bool guard_is_patch_on_trial(const struct agent *agent);
 bool guard_is_way_back_queued(const struct agent *agent);
-bool guard_is_way_back_on_trial(const struct agent *agent);
+/* Returns whether a version is on trial that has not worked yet, in place of one that the agent can name. */
+bool guard_is_new_version_silent(const struct agent *agent);
+/* Returns whether this version was given up on this node, and has not passed a trial since. */
+bool guard_has_version_failed(const struct agent *agent, const char *version);
 
 /* --- trial.c --- */
 
-/* Returns whether installing `target` would keep the backup of the trial in progress, and make none. */
-bool guard_keeps_backup(const struct agent *agent, const char *target);
+/* Returns whether the chain has reached the height of an upgrade, after which no version can be
+ * rolled back. */
+bool guard_has_reached_upgrade(const struct agent *agent);
 
-/* Returns whether `target` would get the data from before the version on trial, which is given up for it. */
-bool guard_restores_before(const struct agent *agent, const char *target);
-
-/* Returns the step that brings back the previous version, whose name is "" with some drivers. */
-static inline enum coord_step_kind guard_choose_return_step(const char *previous)
-{
-    return *previous ? STEP_REINIT : STEP_RESTORE;
-}
-
-/* Records a turn's step in the trial before it begins. Returns the step that the runtime must carry
- * out: a rollback instead of a start if the version was given up, and a start instead of a rollback
- * that would lead to a version from before an upgrade's height. */
-enum coord_step_kind guard_begin_step(struct agent *agent, enum coord_step_kind step);
-/* Records in the trial that a turn's step has ended. A rollback that has succeeded ends the
+/* Records in the trial that a driver's step has ended. A rollback that has succeeded ends the
  * trial. */
 void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok);
 
@@ -313,15 +313,6 @@ void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok);
  * journal. */
 void guard_adopt_trial(struct agent *agent, const struct coord_memory *memory);
 
-/* Returns whether a version is on trial that has not worked yet, in place of one that the agent can name. */
-bool guard_is_new_version_silent(const struct agent *agent);
-
-/* Ends the trial without a verdict, since an upgrade replaces its version. */
-void guard_drop_trial(struct agent *agent);
-/* Records that an upgrade installs its version at a height. Nothing is rolled back from then on,
- * until a turn installs a version that the agent can name: the operator's restore command would
- * bring back what ran before the height. */
-void guard_note_switch(struct agent *agent);
 /* Keeps the trial's record in line with the turn and the next upgrade's height, ends a trial that
  * has passed, and saves changes. */
 void guard_poll_trial(struct agent *agent);
@@ -334,7 +325,7 @@ void guard_judge_trial(struct agent *agent, struct coord_node *node);
 /* Returns whether a newly installed version is on trial. */
 static inline bool guard_is_on_trial(const struct agent *agent)
 {
-    return agent->guard.trial.record.stage == TRIAL_INSTALLED;
+    return agent->owner.life.stage == LIFE_ON_TRIAL;
 }
 
 /* Returns whether a version is on trial that differs from the previous one. */
@@ -342,9 +333,6 @@ bool guard_has_previous_version(const struct agent *agent);
 /* Returns whether the version on trial can be rolled back: there is a previous one, and it could
  * still follow the chain. */
 bool guard_can_roll_back(const struct agent *agent);
-
-/* Returns whether this version was given up on this node, and has not passed a trial since. */
-bool guard_has_version_failed(const struct agent *agent, const char *version);
 
 /* Returns whether an upgrade controls the node or has halted the chain. An exit of the node then
  * says nothing about a version on trial. */

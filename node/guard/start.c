@@ -120,7 +120,7 @@ static bool delay_start_if_too_early(struct agent *agent)
 void guard_add_start_facts(void *owner, struct start_facts *facts)
 {
     struct agent *agent = owner;
-    bool is_given_up = agent->guard.trial.record.stage == TRIAL_RETURNING;
+    bool is_given_up = agent->owner.life.stage == LIFE_RETURNING;
     facts->signing = guard_gather_signing_facts(agent);
     if (agent->guard.key.scan)
         guard_add_key_facts(agent, facts);
@@ -128,7 +128,7 @@ void guard_add_start_facts(void *owner, struct start_facts *facts)
         agent_is_in_maintenance(agent) && !(agent->life.suspended && agent->owner.is_lent);
     if (agent->life.suspended)
         return; /* the rules of coord/UPGRADE.md decide the rest */
-    facts->is_change_unfinished |= is_given_up && agent->node.carried_step != STEP_RESTORE;
+    facts->is_change_unfinished |= is_given_up && agent->node.step != STEP_RESTORE;
     facts->is_too_early = agent->node.step != STEP_NONE && delay_start_if_too_early(agent);
 }
 

@@ -1,12 +1,7 @@
-/* Follows a change from its first step to the verdict on its version. The core ends a trial with
- * its turn or at a maintenance; the record here lasts until the version has passed or the
- * previous one is back.
- *
- *            STOP          REINIT              RESTORE             it has succeeded
- *     NONE -------> BEGUN -------> INSTALLED ----------> RETURNING -----------------> NONE
- *                                      +-- the version passes, or an upgrade replaces it --> NONE */
+/* Watches a version on trial, and the height of the next upgrade, which ends its way back. The core
+ * ends a trial with its turn or at a maintenance; this one lasts until the version has passed or
+ * the previous one is back (coord/life.h). */
 #include <inttypes.h>
-#include <string.h>
 
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
@@ -28,35 +23,23 @@ static uint64_t find_unseen_upgrade(const struct agent *agent)
 {
     uint64_t unseen = agent->guard.trial.unseen, seen = guard_chain_height(agent);
     const char *home = place_home(agent->settings);
-    if (!home || unseen == 0 || seen == 0 || agent->guard.trial.record.stage == TRIAL_NONE)
+    if (!home || unseen == 0 || seen == 0 || agent->owner.life.stage == LIFE_PROVEN)
         return 0;
     uint64_t height = upgrade_info_read_plan(home).height;
     return height > seen && height <= seen + 2 * unseen + 1 ? height : 0;
 }
 
-/* Returns whether the chain has reached the height of an upgrade, after which no version can be
- * rolled back. */
-static bool has_reached_upgrade(const struct agent *agent)
+bool guard_has_reached_upgrade(const struct agent *agent)
 {
     uint64_t height = agent->guard.trial.record.last_height;
     return height > 0 && (guard_chain_height(agent) + 1 >= height || agent->node.halted ||
                           find_unseen_upgrade(agent) == height);
 }
 
-/* Returns whether the change installs a different version, and is not only a restart. Where the
- * agent cannot see what is installed, as with the operator's own commands, a named version counts
- * as different; so does any change if command.restore is set, except after a switch at a height. */
 static bool has_other_version(const struct agent *agent)
 {
-    const struct runtime *runtime = agent->runtime;
-    if (agent->guard.trial.record.has_switched)
-        return false;
-    if (runtime_leads_back(runtime))
-        return true;
-    if (runtime_traits(runtime)->runs_commands)
-        return *agent->guard.trial.record.version ||
-               settings_given(agent->settings, SETTING_COMMAND_RESTORE);
-    return !*runtime_installed(runtime) && *agent->guard.trial.record.version;
+    const struct life_sight sight = guard_gather_versions(agent);
+    return life_has_other_version(&agent->owner.life, &sight);
 }
 
 bool guard_has_previous_version(const struct agent *agent)
@@ -66,46 +49,10 @@ bool guard_has_previous_version(const struct agent *agent)
 
 bool guard_can_roll_back(const struct agent *agent)
 {
-    return guard_has_previous_version(agent) && !has_reached_upgrade(agent);
-}
-
-bool guard_has_version_failed(const struct agent *agent, const char *version)
-{
-    const struct trial_record *record = &agent->guard.trial.record;
-    for (size_t i = 0; *version && i < GUARD_FAILED_MAX; i++)
-        if (strcmp(record->failed[i], version) == 0)
-            return true;
-    return false;
+    return guard_has_previous_version(agent) && !guard_has_reached_upgrade(agent);
 }
 
 /* --- the record --- */
-
-/* Puts the record's version first in the list of failed versions if it `has_failed`, or else
- * removes it from there. */
-static void update_failed_versions(struct trial_record *record, bool has_failed)
-{
-    char others[GUARD_FAILED_MAX][RUNTIME_TARGET_MAX] = {""};
-    size_t count = 0;
-    if (has_failed && *record->version)
-        memcpy(others[count++], record->version, sizeof record->version);
-    for (size_t i = 0; i < GUARD_FAILED_MAX && count < GUARD_FAILED_MAX; i++)
-        if (*record->failed[i] && strcmp(record->failed[i], record->version) != 0)
-            memcpy(others[count++], record->failed[i], sizeof record->failed[i]);
-    memcpy(record->failed, others, sizeof others);
-}
-
-/* Moves the trial to `stage`, discards the verdict on its version, and saves owner.json. */
-static void set_trial_stage(struct agent *agent, enum trial_stage stage)
-{
-    struct guard_trial *trial = &agent->guard.trial;
-    bool is_postponed = trial->record.stage == TRIAL_BEGUN && stage == TRIAL_NONE;
-    trial->record.stage = stage;
-    trial->record.wants_return &= stage == TRIAL_INSTALLED || is_postponed;
-    trial->verdict = VERDICT_OPEN;
-    trial->is_proven = trial->was_paused = false;
-    trial->signs_since.ms = 0;
-    guard_save_trial(agent);
-}
 
 /* Discards what the node has shown in the trial so far, so that it is judged from scratch. */
 static void reset_evidence(struct agent *agent)
@@ -116,24 +63,6 @@ static void reset_evidence(struct agent *agent)
     trial->verdict = VERDICT_OPEN;
 }
 
-void guard_drop_trial(struct agent *agent)
-{
-    if (agent->guard.trial.record.stage != TRIAL_NONE)
-        set_trial_stage(agent, TRIAL_NONE);
-}
-
-void guard_note_switch(struct agent *agent)
-{
-    struct trial_record *record = &agent->guard.trial.record;
-    uint64_t version = text_hash(runtime_target(agent->runtime));
-    if (record->has_switched && record->switched_to == version && record->stage == TRIAL_NONE)
-        return;
-    record->has_switched = true;
-    record->switched_to = version;
-    record->way_back = (struct way_back){.stage = WAY_BACK_CLOSED};
-    set_trial_stage(agent, TRIAL_NONE);
-}
-
 void guard_adopt_trial(struct agent *agent, const struct coord_memory *memory)
 {
     struct guard_trial *trial = &agent->guard.trial;
@@ -142,244 +71,21 @@ void guard_adopt_trial(struct agent *agent, const struct coord_memory *memory)
     trial->record.account =
         (struct verdict_account){.budget = VERDICT_NO_BUDGET, .share_before = VERDICT_ALL};
     trial->record.counts_from = trial->record.counted_at = agent_now();
-    set_trial_stage(agent, memory->trial ? TRIAL_INSTALLED : TRIAL_RETURNING);
-}
-
-/* --- steps --- */
-
-/* Returns whether the turn is to install the version that ran before the one on trial. */
-static bool is_target_previous_version(const struct agent *agent)
-{
-    const char *target = runtime_target(agent->runtime);
-    return *target && strcmp(target, runtime_previous(agent->runtime)) == 0;
-}
-
-/* Returns whether `target` is neither the version on trial nor the previous one. */
-static bool is_third_version(const struct agent *agent, const char *target)
-{
-    const struct trial_record *record = &agent->guard.trial.record;
-    return *target && !record->wants_return &&
-           strcmp(target, runtime_previous(agent->runtime)) != 0 &&
-           strcmp(target, record->version) != 0;
-}
-
-static bool does_version_work(const struct agent *agent)
-{
-    return agent_is_follower(agent) ? agent->guard.trial.evidence.period.ms != 0
-                                    : agent->guard.trial.record.has_signed_last;
-}
-
-/* Returns whether the version that runs becomes the previous one, although its trial has not ended. A
- * rollback beyond it would not help if it was only restarted, has fixed a stuck node, or works and is
- * what the chain's plan asks for. */
-static bool is_trial_superseded(const struct agent *agent, const char *target)
-{
-    const struct request *request =
-        requests_find_latest(&agent->owner.requests, agent->guard.trial.record.version);
-    bool is_planned = request && request->owner == REQUEST_OF_PLAN && does_version_work(agent);
-    return is_third_version(agent, target) && guard_is_on_trial(agent) &&
-           (!has_other_version(agent) || guard_has_trial_fixed_node(agent) || is_planned);
-}
-
-bool guard_keeps_backup(const struct agent *agent, const char *target)
-{
-    return guard_is_on_trial(agent) && runtime_has_backup(agent->runtime) &&
-           !is_trial_superseded(agent, target);
-}
-
-/* Returns the last block if the chain has halted, or might have: the node is stuck or has failed,
- * and no one is seen to continue. Returns 0 otherwise. */
-static uint64_t find_halt_height(const struct agent *agent)
-{
-    enum verdict_chain chain = guard_judge_chain(agent);
-    bool is_stuck = (agent->guard.progress.answers && guard_is_node_stalled(agent)) ||
-                    agent->guard.cause.line.kind != FAILURE_NONE || guard_is_crashing(agent);
-    bool has_halted = chain == VERDICT_CHAIN_HALTED || (chain == VERDICT_CHAIN_UNKNOWN && is_stuck);
-    return has_halted ? guard_chain_height(agent) : 0;
-}
-
-/* Records that the node is being stopped for a change, with its limit of missed blocks and its
- * halt-height. A trial in progress keeps its count, unless it is superseded. */
-static void begin_change(struct agent *agent)
-{
-    struct trial_record *record = &agent->guard.trial.record;
-    const char *target = runtime_target(agent->runtime);
-    uint64_t halt_height = halt_settings_read_height(agent->settings);
-    if (!guard_trial_awaits_chain(agent))
-        agent->witnesses.patched_at = find_halt_height(agent);
-    if (record->stage == TRIAL_NONE || is_trial_superseded(agent, target)) {
-        guard_note_patch_kept(agent);
-        guard_begin_budget(agent);
-        guard_note_running_binary(agent, true);
-        record->stage = TRIAL_BEGUN;
-    } else if (record->stage == TRIAL_INSTALLED && is_third_version(agent, target) &&
-               agent->core.memory.attempts == 0) {
-        if (!runtime_has_backup(agent->runtime)) /* as after a plain restart: one is made now */
-            guard_note_health(agent);
-        guard_reinstate_budget(agent);
-        guard_note_running_binary(agent, true);
-    } else if (record->stage == TRIAL_BEGUN && !record->is_waived &&
-               agent->core.memory.attempts == 0) {
-        guard_reinstate_budget(agent); /* the request can have replaced one that waived it */
-    }
-    if (record->is_waived)
-        record->account.budget = VERDICT_NO_BUDGET;
-    if (halt_height > 0 && halt_height >= agent->guard.progress.height && record->last_height == 0)
-        record->last_height = halt_height;
+    agent->owner.life.stage = memory->trial ? LIFE_ON_TRIAL : LIFE_RETURNING;
     guard_save_trial(agent);
-}
-
-/* Marks the version on trial as failed, unless its signer is away, and records that its rollback has begun. */
-static void begin_rollback(struct agent *agent)
-{
-    struct trial_record *record = &agent->guard.trial.record;
-    if (record->stage == TRIAL_RETURNING)
-        return;
-    guard_note_patch_undone(agent);
-    if (record->stage == TRIAL_INSTALLED &&
-        !runtime_is_installed(agent->runtime, runtime_previous(agent->runtime)))
-        snprintf(record->version, sizeof record->version, "%s", runtime_installed(agent->runtime));
-    bool has_failed = record->stage == TRIAL_INSTALLED && has_other_version(agent);
-    if (has_failed)
-        record->given_up_at = record->counted;
-    update_failed_versions(record, has_failed && !guard_is_signer_away(agent));
-    set_trial_stage(agent, TRIAL_RETURNING);
-}
-
-bool guard_is_new_version_silent(const struct agent *agent)
-{
-    const char *previous = runtime_previous(agent->runtime);
-    return guard_is_on_trial(agent) && !does_version_work(agent) && *previous &&
-           strcmp(previous, runtime_installed(agent->runtime)) != 0;
-}
-
-/* Returns whether the turn replaces a version on trial that does not sign, and only the operator's
- * commands know the names of versions. The target can then be the previous version, which must get
- * its own data. In a halted chain no one signs, and an older WAL would do harm. */
-static bool is_replacing_silent_version(const struct agent *agent, const char *target)
-{
-    return is_third_version(agent, target) && !*runtime_previous(agent->runtime) &&
-           !does_version_work(agent) && runtime_has_backup(agent->runtime) &&
-           !has_reached_upgrade(agent) && guard_judge_chain(agent) != VERDICT_CHAIN_HALTED;
-}
-
-bool guard_restores_before(const struct agent *agent, const char *target)
-{
-    return agent->guard.trial.record.stage == TRIAL_RETURNING ||
-           (guard_keeps_backup(agent, target) && is_replacing_silent_version(agent, target));
-}
-
-/* Records that a version is being installed, as the start of its trial or as a rollback. Returns
- * the step to carry out: STEP_REINIT, or STEP_RESTORE for a rollback that names no version. */
-static enum coord_step_kind begin_install(struct agent *agent)
-{
-    struct trial_record *record = &agent->guard.trial.record;
-    const char *target = runtime_target(agent->runtime);
-    if (record->stage == TRIAL_NONE)
-        begin_change(agent);
-    /* A driver that sees versions keeps the upgrade's as the previous one. */
-    if (*runtime_installed(agent->runtime))
-        record->has_switched = false;
-    guard_reopen_trial(agent);
-    bool returns = record->wants_return && (!*target || is_target_previous_version(agent));
-    if (record->stage == TRIAL_INSTALLED && (returns || is_replacing_silent_version(agent, target)))
-        begin_rollback(agent);
-    if (record->stage == TRIAL_RETURNING)
-        return guard_choose_return_step(target);
-    if (*target && strcmp(target, record->version) != 0) /* that was a different version */
-        record->has_signed_last = false;
-    if (*target || record->stage == TRIAL_BEGUN)
-        snprintf(record->version, sizeof record->version, "%s", target);
-    set_trial_stage(agent, TRIAL_INSTALLED);
-    return STEP_REINIT;
-}
-
-/* Returns whether a rollback must be left out, since it could lead back over an upgrade's height.
- * Short of a switch there, one that has begun or that the operator has asked for is carried out, and
- * so is one that only undoes a failed installation, in favour of a version that the agent can name. */
-static bool is_rollback_barred(const struct agent *agent)
-{
-    const struct trial_record *record = &agent->guard.trial.record;
-    bool is_automatic = agent->core.memory.failed && !record->wants_return;
-    bool may_cross = record->has_started || !*runtime_previous(agent->runtime);
-    return record->has_switched || (guard_is_on_trial(agent) && is_automatic && may_cross &&
-                                    (record->was_upgrade_due || has_reached_upgrade(agent)));
-}
-
-/* Returns whether a person has installed a further version since the rollback began. That
- * might be of a later era, of which the agent has seen nothing. */
-static bool was_replaced_by_hand(const struct agent *agent)
-{
-    const struct runtime *runtime = agent->runtime;
-    const struct trial_record *record = &agent->guard.trial.record;
-    const char *installed = runtime_installed(runtime), *target = runtime_target(runtime);
-    size_t length = strlen(target);
-    bool is_requested = strncmp(installed, target, length) == 0 &&
-                        (installed[length] == '\0' || installed[length] == '@'); /* an image's id */
-    return record->stage == TRIAL_RETURNING && record->has_started && *installed && !is_requested &&
-           !runtime_is_installed(runtime, record->version) &&
-           !runtime_is_installed(runtime, runtime_previous(runtime));
-}
-
-/* Records that the node is started with the version on trial. */
-static void note_start(struct agent *agent)
-{
-    struct trial_record *record = &agent->guard.trial.record;
-    if (record->has_started || !guard_is_on_trial(agent))
-        return;
-    record->has_started = true;
-    guard_save_trial(agent);
-}
-
-enum coord_step_kind guard_begin_step(struct agent *agent, enum coord_step_kind step)
-{
-    enum coord_step_kind actual = step;
-    if (step == STEP_RESTORE && was_replaced_by_hand(agent))
-        guard_note_switch(agent);
-    if (step == STEP_STOP && agent->core.memory.errand == ERRAND_REBOOT)
-        begin_change(agent);
-    else if (step == STEP_REINIT)
-        actual = begin_install(agent);
-    else if (step == STEP_RESTORE && is_rollback_barred(agent))
-        actual = STEP_START;
-    else if (step == STEP_RESTORE)
-        begin_rollback(agent);
-    else if (step == STEP_START && agent->guard.trial.record.stage == TRIAL_RETURNING)
-        actual = STEP_RESTORE;
-    else if (step == STEP_START)
-        note_start(agent);
-    if (actual == STEP_REINIT || actual == STEP_RESTORE)
-        guard_forget_failure_cause(agent);
-    agent->node.facts.at_height = has_reached_upgrade(agent);
-    return actual;
 }
 
 void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok)
 {
-    struct trial_record *record = &agent->guard.trial.record;
-    bool returns = record->stage == TRIAL_RETURNING;
     agent->sight.is_version_current = false;
     if (step != STEP_START) /* that is asked for again and again while a node is silent */
         reset_evidence(agent);
-    if (ok && step == STEP_REINIT && record->has_switched && *record->version &&
-        text_hash(record->version) != record->switched_to && guard_is_on_trial(agent)) {
-        record->has_switched = false; /* only now do the operator's commands lead back to it */
-        guard_save_trial(agent);
-    }
-    if (!ok && returns && step == STEP_RESTORE) {
+    if (ok) {
+        guard_note_success(agent, step);
+    } else if (step == STEP_RESTORE && agent->owner.life.stage == LIFE_RETURNING) {
         /* A version that the operator installs next must not be given up for one that has failed to return. */
-        record->account.budget = VERDICT_NO_BUDGET;
+        agent->guard.trial.record.account.budget = VERDICT_NO_BUDGET;
         guard_save_trial(agent);
-    } else if (ok && returns &&
-               (step == STEP_RESTORE ||
-                (step == STEP_REINIT && is_target_previous_version(agent)))) {
-        record->is_unrestored = runtime_is_unrestored(agent->runtime);
-        if (record->way_back.stage == WAY_BACK_RESTORING)
-            record->way_back.stage = WAY_BACK_USED;
-        set_trial_stage(agent, TRIAL_NONE);
-    } else if (ok && returns && step == STEP_REINIT) {
-        snprintf(record->version, sizeof record->version, "%s", runtime_target(agent->runtime));
-        set_trial_stage(agent, TRIAL_INSTALLED);
     }
 }
 
@@ -393,7 +99,7 @@ static void set_upgrade_height(struct agent *agent, uint64_t height, uint64_t pl
     struct trial_record *record = &trial->record;
     bool is_same = height == record->last_height;
     record->last_height = height;
-    bool is_due = has_reached_upgrade(agent) &&
+    bool is_due = guard_has_reached_upgrade(agent) &&
                   (agent->node.halted || planned == height || (is_same && record->was_upgrade_due));
     trial->is_unsaved |= !is_same || is_due != record->was_upgrade_due;
     record->was_upgrade_due = is_due;
@@ -417,60 +123,42 @@ static void track_upgrade_height(struct agent *agent)
     uint64_t unseen = find_unseen_upgrade(agent);
     if (unseen > 0)
         planned = unseen;
-    bool is_only_restart = record->stage == TRIAL_INSTALLED && agent->node.step == STEP_NONE &&
-                           !record->has_switched && agent->runtime && !has_other_version(agent) &&
+    bool is_only_restart = agent->owner.life.stage == LIFE_ON_TRIAL &&
+                           agent->node.step == STEP_NONE && !agent->owner.life.has_switched &&
+                           agent->runtime && !has_other_version(agent) &&
                            !runtime_has_backup(agent->runtime);
-    if ((record->stage == TRIAL_NONE || is_only_restart) && own > height + 1)
+    if ((agent->owner.life.stage == LIFE_PROVEN || is_only_restart) && own > height + 1)
         height = 0;
     if (agent->node.halted && (height == 0 || height > own + 1))
         height = own > 0 ? own : 1;
-    else if (planned >= own && planned > 0 && !has_reached_upgrade(agent))
+    else if (planned >= own && planned > 0 && !guard_has_reached_upgrade(agent))
         height = planned;
-    else if (height > 0 && facts->plan_at.known && !has_reached_upgrade(agent) && planned == 0)
+    else if (height > 0 && facts->plan_at.known && !guard_has_reached_upgrade(agent) &&
+             planned == 0)
         height = halt_settings_read_height(agent->settings);
     set_upgrade_height(agent, height, planned);
 }
 
-/* Updates the trial's stage while no step runs. It ends if the version has passed, if nothing was
- * installed, or if the operator has restored the previous version in a maintenance. If the core has
- * dropped a rollback and the node runs, the version is on trial again. */
+/* Drops the wishes of a request that has ended, and notes what has happened to the version if no step runs. */
 static void update_trial_from_turn(struct agent *agent)
 {
     struct guard_trial *trial = &agent->guard.trial;
+    struct life *life = &agent->owner.life;
     const struct coord_memory *m = &agent->core.memory;
-    enum trial_stage stage = trial->record.stage;
-    const char *previous = runtime_previous(agent->runtime);
-    bool rests = agent_is_in_maintenance(agent),
-         is_idle = m->step == STEP_NONE && agent->node.step == STEP_NONE;
     if (m->errand != ERRAND_REBOOT && m->later_ms == 0 &&
-        (trial->record.wants_return || trial->record.is_waived)) {
-        trial->record.wants_return = trial->record.is_waived = false;
+        (life->wants_return || trial->record.is_waived)) {
+        life->wants_return = trial->record.is_waived = false;
         trial->is_unsaved = true;
     }
-    trial->was_paused |= rests && stage == TRIAL_INSTALLED;
-    if (!is_idle)
-        return;
-    if (stage == TRIAL_BEGUN && (m->state != COORD_OFFLINE || rests))
-        set_trial_stage(agent, TRIAL_NONE);
-    if (stage == TRIAL_RETURNING && rests && *previous && !runtime_leads_back(agent->runtime))
-        set_trial_stage(agent, TRIAL_NONE);
-    else if (stage == TRIAL_RETURNING && !rests && agent->guard.progress.answers &&
-             runtime_health(agent->runtime) != RUNTIME_DOWN)
-        set_trial_stage(agent, TRIAL_INSTALLED);
-    if (stage == TRIAL_INSTALLED && trial->verdict == VERDICT_PASSED && !m->trial &&
-        !trial->record.wants_return) {
-        if (has_other_version(agent))
-            agent_say(agent, LEVEL_INFO, "the new version has passed its trial, and stays");
-        guard_note_patch_kept(agent);
-        update_failed_versions(&trial->record, false);
-        set_trial_stage(agent, TRIAL_NONE);
-    }
+    trial->was_paused |= agent_is_in_maintenance(agent) && guard_is_on_trial(agent);
+    if (m->step == STEP_NONE && agent->node.step == STEP_NONE)
+        guard_note_rest(agent);
 }
 
 /* Begins a new era once the chain has reached an upgrade's height, even if it is installed by hand. */
 static void enter_era_if_reached(struct agent *agent)
 {
-    if (has_reached_upgrade(agent) && !settings_chain(agent->settings)->plans_have_time)
+    if (guard_has_reached_upgrade(agent) && !settings_chain(agent->settings)->plans_have_time)
         requests_enter_era(&agent->owner.requests, agent->guard.trial.record.last_height);
 }
 
@@ -555,7 +243,7 @@ static bool is_step_overdue(struct agent *agent, const struct verdict_sight *sig
     struct guard_trial *trial = &agent->guard.trial;
     enum coord_step_kind step = agent->core.memory.step;
     bool can_return =
-        step == STEP_REINIT ? *trial->record.version != '\0' : guard_can_roll_back(agent);
+        step == STEP_REINIT ? *agent->owner.life.version != '\0' : guard_can_roll_back(agent);
     bool migrates = step == STEP_START && !sight->has_backup && sight->works;
     return can_return && !migrates && !start_is_delayed(agent->guard.answer) &&
            verdict_is_over_budget(&trial->record.account, &trial->evidence, sight);
@@ -590,7 +278,7 @@ static const char *find_defect(struct agent *agent, int64_t limit_ms)
     int64_t cut_ms = agent->node.unlinked_ms;
     if (cut_ms != 0 && zclock_mono() - cut_ms >= (limit_ms < UNLINKED_MS ? limit_ms : UNLINKED_MS))
         return "with it, this sentry had no connection to its validator";
-    return guard_find_ignored_install(agent, agent->guard.trial.record.version);
+    return guard_find_ignored_install(agent, agent->owner.life.version);
 }
 
 void guard_judge_trial(struct agent *agent, struct coord_node *node)
@@ -599,7 +287,7 @@ void guard_judge_trial(struct agent *agent, struct coord_node *node)
     agent->node.facts.is_migrating = false;
     if (!agent->runtime || !guard_is_on_trial(agent))
         return;
-    node->final = has_reached_upgrade(agent) || trial->record.has_switched;
+    node->final = guard_has_reached_upgrade(agent) || agent->owner.life.has_switched;
     node->young = node->unproven = true;
     if (agent_is_in_maintenance(agent) || guard_is_at_upgrade(agent) ||
         guard_awaits_signing_choice(agent) || guard_awaits_key_release(agent)) {

@@ -1,4 +1,4 @@
-/* Keeps the record of a trial (struct trial_record) in agent.dir. */
+/* Keeps the life of a version (coord/life.h) and the record of its trial in agent.dir. */
 #include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
@@ -36,6 +36,18 @@ static json_t *build_way_back_json(const struct way_back *way)
                      json_text(way->backup), "era", json_number(way->era));
 }
 
+static void parse_life(const json_t *kept, struct life *life)
+{
+    *life = (struct life){.has_started = in_bool(kept, "started"),
+                          .wants_return = in_bool(kept, "wants_return"),
+                          .has_switched = in_bool(kept, "switched")};
+    for (enum life_stage stage = LIFE_PROVEN; stage < LIFE_STAGE_COUNT; stage++)
+        if (strcmp(in_text(kept, "stage"), stages[stage]) == 0)
+            life->stage = stage;
+    text_fit(life->version, sizeof life->version, "%s", in_text(kept, "target"));
+    parse_way_back(json_object_get(kept, "way_back"), &life->way_back);
+}
+
 /* Fills `record` from the JSON of owner.json. Missing keys get their defaults. */
 static void parse_trial_record(const json_t *kept, struct trial_record *record)
 {
@@ -56,30 +68,23 @@ static void parse_trial_record(const json_t *kept, struct trial_record *record)
         .health =
             health > 0 && health <= BACKUP_STUCK ? (enum backup_health)health : BACKUP_UNKNOWN,
         .given_up_at = height_at((uint64_t)in_number(kept, "given_up_at")),
-        .has_started = in_bool(kept, "started"),
         .ran_before = in_fingerprint(kept, "ran_before"),
         .is_waived = in_bool(kept, "waived"),
         .is_unrestored = in_bool(kept, "unrestored"),
         .is_failure_past = in_bool(kept, "failure_past"),
-        .wants_return = in_bool(kept, "wants_return"),
         .last_height = (uint64_t)in_number(kept, "upgrade_height"),
         .was_upgrade_due = in_bool(kept, "upgrade_due"),
-        .switched_to = in_fingerprint(kept, "switched_to"),
-        .has_switched = in_bool(kept, "switched")};
-    for (enum trial_stage stage = TRIAL_NONE; stage <= TRIAL_RETURNING; stage++)
-        if (strcmp(in_text(kept, "stage"), stages[stage]) == 0)
-            record->stage = stage;
-    text_fit(record->version, sizeof record->version, "%s", in_text(kept, "target"));
+        .switched_to = in_fingerprint(kept, "switched_to")};
     for (size_t i = 0; i < GUARD_FAILED_MAX; i++)
         text_fit(record->failed[i], sizeof record->failed[i], "%s",
                  in_list(json_object_get(kept, "failed"), i));
-    parse_way_back(json_object_get(kept, "way_back"), &record->way_back);
 }
 
 /* Returns the trial's record as the JSON object that owner.json holds. */
 static json_t *build_trial_json(const struct agent *agent)
 {
     const struct trial_record *record = &agent->guard.trial.record;
+    const struct life *life = &agent->owner.life;
     const struct verdict_account *account = &record->account;
     json_t *failed = json_array();
     for (size_t i = 0; i < GUARD_FAILED_MAX && *record->failed[i]; i++)
@@ -87,37 +92,35 @@ static json_t *build_trial_json(const struct agent *agent)
     return json_pack(
         "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, s:o, s:I, s:b,"
         " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o, s:o, s:b}",
-        "version", 1, "stage", stages[record->stage], "target", json_text(record->version),
-        "budget", account->budget == VERDICT_NO_BUDGET ? NULL : json_number(account->budget),
-        "missed", json_number(account->missed), "share_before", (int)account->share_before,
-        "signed_last", record->has_signed_last, "counted", json_number(record->counted.n),
-        "counted_ms", (json_int_t)record->counted_at.ms, "from_ms",
-        (json_int_t)record->counts_from.ms, "maintenance_ms", (json_int_t)record->rests_since.ms,
-        "health", (int)record->health, "waived", record->is_waived, "wants_return",
-        record->wants_return, "upgrade_height", json_number(record->last_height), "failed", failed,
-        "jailed_until_ms", (json_int_t)record->jailed_until.ms, "switched", record->has_switched,
-        "steady_share", (int)account->steady_share, "given_up_at",
-        json_number(record->given_up_at.n), "started", record->has_started, "upgrade_due",
-        record->was_upgrade_due, "unrestored", record->is_unrestored, "patched_at",
-        json_number(agent->witnesses.patched_at), "ran_before",
+        "version", 1, "stage", stages[life->stage], "target", json_text(life->version), "budget",
+        account->budget == VERDICT_NO_BUDGET ? NULL : json_number(account->budget), "missed",
+        json_number(account->missed), "share_before", (int)account->share_before, "signed_last",
+        record->has_signed_last, "counted", json_number(record->counted.n), "counted_ms",
+        (json_int_t)record->counted_at.ms, "from_ms", (json_int_t)record->counts_from.ms,
+        "maintenance_ms", (json_int_t)record->rests_since.ms, "health", (int)record->health,
+        "waived", record->is_waived, "wants_return", life->wants_return, "upgrade_height",
+        json_number(record->last_height), "failed", failed, "jailed_until_ms",
+        (json_int_t)record->jailed_until.ms, "switched", life->has_switched, "steady_share",
+        (int)account->steady_share, "given_up_at", json_number(record->given_up_at.n), "started",
+        life->has_started, "upgrade_due", record->was_upgrade_due, "unrestored",
+        record->is_unrestored, "patched_at", json_number(agent->witnesses.patched_at), "ran_before",
         json_fingerprint(record->ran_before), "switched_to", json_fingerprint(record->switched_to),
-        "way_back", build_way_back_json(&record->way_back), "failure_past",
-        record->is_failure_past);
+        "way_back", build_way_back_json(&life->way_back), "failure_past", record->is_failure_past);
 }
 
 /* Passes the trial's stage and the node's earlier health to the runtime, which keeps the previous
  * version for as long as the trial needs it. */
 static void update_runtime_facts(struct agent *agent)
 {
-    const struct trial_record *record = &agent->guard.trial.record;
-    const struct way_back *way = &record->way_back;
+    const struct life *life = &agent->owner.life;
+    const struct way_back *way = &life->way_back;
     bool is_taken = way->stage == WAY_BACK_TAKEN || way->stage == WAY_BACK_RESTORING;
     text_fit(agent->node.facts.older_backup, sizeof way->backup, "%s", is_taken ? way->backup : "");
-    agent->node.facts.trial = record->stage >= TRIAL_INSTALLED;
-    text_fit(agent->node.facts.on_trial, sizeof record->version, "%s",
-             agent->node.facts.trial ? record->version : "");
-    agent->node.facts.is_given_up = record->stage == TRIAL_RETURNING;
-    agent->node.facts.health = record->health;
+    agent->node.facts.trial = life->stage >= LIFE_ON_TRIAL;
+    text_fit(agent->node.facts.on_trial, sizeof life->version, "%s",
+             agent->node.facts.trial ? life->version : "");
+    agent->node.facts.is_given_up = life->stage == LIFE_RETURNING;
+    agent->node.facts.health = agent->guard.trial.record.health;
 }
 
 void guard_load_trial(struct agent *agent)
@@ -126,6 +129,7 @@ void guard_load_trial(struct agent *agent)
     json_t *kept = record_load_part(agent_dir(agent), RECORD_TRIAL);
     trial->is_loaded = json_is_object(kept);
     trial->lacks_budget = json_is_false(kept);
+    parse_life(kept, &agent->owner.life);
     parse_trial_record(kept, &trial->record);
     agent->witnesses.patched_at = (uint64_t)in_number(kept, "patched_at");
     trial->evidence.has_signed_last = trial->record.has_signed_last;
@@ -133,9 +137,7 @@ void guard_load_trial(struct agent *agent)
     update_runtime_facts(agent);
 }
 
-/* Allocates a reserve file in agent.dir, which can be removed to let the journal record a rollback
- * on a full disk. */
-static void reserve_disk_space(const struct agent *agent)
+void guard_reserve_disk_space(const struct agent *agent)
 {
     RIGHTS_OF_AGENT(agent_dir(agent));
     int OPENED folder = disk_folder(agent_dir(agent), NULL);
@@ -154,9 +156,7 @@ void guard_save_trial(struct agent *agent)
     struct guard_trial *trial = &agent->guard.trial;
     const char *dir = agent_dir(agent);
     update_runtime_facts(agent);
-    if (trial->record.stage == TRIAL_BEGUN)
-        reserve_disk_space(agent);
-    if (trial->record.stage == TRIAL_NONE)
+    if (agent->owner.life.stage == LIFE_PROVEN)
         (void)guard_free_reserve(agent);
     trial->is_unsaved = !record_save_part(dir, RECORD_TRIAL, build_trial_json(agent), NULL);
     trial->is_loaded = true;

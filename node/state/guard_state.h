@@ -144,33 +144,8 @@ struct guard_key {
     struct instant mark_removed; /* when that was noticed; 0: it was not */
 };
 
-enum trial_stage {
-    TRIAL_NONE,
-    TRIAL_BEGUN,     /* the node is stopped for a change */
-    TRIAL_INSTALLED, /* the new version is there, or a part of it */
-    TRIAL_RETURNING, /* it is given up, and the previous one is not back yet */
-};
-
-/* What the latest patch that has passed its trial has replaced (guard/way_back.c). */
-struct way_back {
-    enum way_back_stage {
-        WAY_BACK_NONE,
-        WAY_BACK_OPEN,
-        WAY_BACK_TAKEN,
-        WAY_BACK_RESTORING,
-        WAY_BACK_USED,
-        WAY_BACK_CLOSED, /* by an upgrade */
-    } stage;
-    char patch[RUNTIME_TARGET_MAX];
-    char previous[RUNTIME_TARGET_MAX]; /* "": only the operator's commands know it */
-    char backup[RUNTIME_WORD_MAX];
-    uint64_t era;
-};
-
-/* The stored state of a version's trial. It outlasts turns, maintenances and restarts of the agent. */
+/* What is stored of a version's trial, next to its life (coord/life.h). It outlasts turns, maintenances and restarts of the agent. */
 struct trial_record {
-    enum trial_stage stage;
-    char version[RUNTIME_TARGET_MAX]; /* "" for a plain restart */
     struct verdict_account account;
     struct instant
         jailed_until; /* as the chain had it when the budget was fixed; each jail changes it */
@@ -182,17 +157,13 @@ struct trial_record {
     enum backup_health health;  /* of the node before the change */
     struct height given_up_at;  /* the latest counted block of a version that was given up */
     uint64_t ran_before;        /* fingerprint of the executable before the change; 0: not seen */
-    bool has_started;           /* the node has been started since the change began */
     bool is_waived;             /* the operator wants no budget for the requested change */
     bool is_unrestored;   /* the node was started although the previous version has not returned */
     bool is_failure_past; /* the operator has moved on from the last failed turn */
-    bool wants_return;    /* the operator has asked for the previous version */
     uint64_t last_height; /* of an upgrade, after which no version returns; 0: none is known */
     bool was_upgrade_due; /* its plan still stood at that height, or the node has halted there */
-    bool has_switched;    /* the latest version that the agent knows of was installed at a height */
-    uint64_t switched_to; /* a hash of that version's name */
+    uint64_t switched_to; /* a hash of the version's name that the latest switch has installed */
     char failed[GUARD_FAILED_MAX][RUNTIME_TARGET_MAX]; /* versions, the latest first */
-    struct way_back way_back;
 };
 
 struct guard_trial {

@@ -184,13 +184,12 @@ struct agent_node {
     char cause[RUNTIME_TEXT_MAX];   /* the failure that made the agent roll back */
     char trouble[RUNTIME_TEXT_MAX]; /* why it is down, "" when it is not */
     int percent;
-    enum coord_step_kind step;         /* the step in progress */
-    int64_t step_ms;                   /* zclock_mono() since when */
-    uint64_t falls;                    /* runtime_falls() as last reported to the core */
-    bool answered;                     /* at the latest check */
-    enum coord_step_kind carried_step; /* what the runtime does for `step`: guard_begin_step() */
-    bool halted;                       /* its own settings have stopped it */
-    bool fails;                        /* a binary that it needs fails, and is being retried */
+    enum coord_step_kind step; /* the step in progress */
+    int64_t step_ms;           /* zclock_mono() since when */
+    uint64_t falls;            /* runtime_falls() as last reported to the core */
+    bool answered;             /* at the latest check */
+    bool halted;               /* its own settings have stopped it */
+    bool fails;                /* a binary that it needs fails, and is being retried */
     /* The version of an upgrade that this node has missed; "": none. */
     char missed[RUNTIME_TARGET_MAX];
     /* Since when this sentry lacks the link to its validator that it had before its turn; or 0. */

@@ -105,8 +105,8 @@ struct advice advise_undo(const struct agent *agent)
                 runtime_has_backup(agent->runtime)
             ? " restores the previous version, but also its WAL: the validator could not sign the rounds of this halt again"
             : " restores the previous version";
-    if (m->step == STEP_RESTORE || agent->guard.trial.record.wants_return ||
-        guard_is_signer_away(agent) || !(installs || guard_can_roll_back(agent)))
+    if (m->step == STEP_RESTORE || agent->owner.life.wants_return || guard_is_signer_away(agent) ||
+        !(installs || guard_can_roll_back(agent)))
         return (struct advice){.text = ""};
     if (guard_is_on_trial(agent) && agent->guard.trial.may_migrate_without_backup)
         return (struct advice){
@@ -153,8 +153,7 @@ struct advice advise_start(const struct agent *agent)
 {
     const char *home = place_home(agent->settings);
     bool needs_check = agent->guard.signing.is_file_lower || (home && swap_is_pending(home)) ||
-                       agent->guard.trial.record.stage == TRIAL_RETURNING ||
-                       agent->node.step != STEP_NONE;
+                       agent->owner.life.stage == LIFE_RETURNING || agent->node.step != STEP_NONE;
     if (!needs_check || runtime_driver(agent->settings)->is_parent)
         return remedy_advise_start(agent->settings);
     const struct advice reboot =

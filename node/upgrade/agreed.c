@@ -104,7 +104,7 @@ static void follow_node(struct agent *agent, bool ours, bool is_starting)
 /* Returns whether a rollback can still bring back an earlier container, whose restarts are off. */
 static bool can_earlier_container_return(const struct agent *agent)
 {
-    return guard_has_previous_version(agent) || agent->guard.trial.record.stage == TRIAL_RETURNING;
+    return guard_has_previous_version(agent) || agent->owner.life.stage == LIFE_RETURNING;
 }
 
 /* Switches the container's restarts off while the node might halt, and on again afterwards. Returns

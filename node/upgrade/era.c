@@ -26,10 +26,10 @@ static uint64_t fingerprint_version(const struct agent *agent, const char *versi
 /* The operator's commands do not tell what they have installed, so the trial's name has to do. */
 static uint64_t fingerprint_running_version(const struct agent *agent)
 {
-    const struct trial_record *trial = &agent->guard.trial.record;
+    const struct life *life = &agent->owner.life;
     const char *version = runtime_version(agent->runtime);
-    if (!*version && trial->stage == TRIAL_INSTALLED && !trial->has_switched)
-        version = trial->version;
+    if (!*version && life->stage == LIFE_ON_TRIAL && !life->has_switched)
+        version = life->version;
     return fingerprint_version(agent, version);
 }
 

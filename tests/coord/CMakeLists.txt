@@ -22,6 +22,8 @@ foreach(name IN ITEMS alone crash follower limits operator properties return rul
 endforeach()
 stagger_test(test_member_table SOURCES test_member_table.c LIBS stagger_coord)
 stagger_test(test_alarm SOURCES test_alarm.c LIBS stagger_coord)
+stagger_test(test_life SOURCES test_life.c LIBS stagger_coord)
+target_compile_definitions(test_life PRIVATE HOST_PAGE="${PROJECT_SOURCE_DIR}/coord/HOST.md")
 stagger_test(test_owner SOURCES test_owner.c LIBS stagger_coord)
 stagger_test(test_era SOURCES test_era.c LIBS stagger_coord)
 stagger_test(test_upgrade_late SOURCES test_upgrade_late.c LIBS stagger_coord)

@@ -14,6 +14,10 @@ stagger_fast_executable(owner_search owner_search.c stagger_coord)
 add_dependencies(first owner_search)
 stagger_command(test_owner_search unit 120 owner_search)
 
+stagger_fast_executable(life_search life_search.c stagger_coord)
+add_dependencies(first life_search)
+stagger_command(test_life_search unit 120 life_search)
+
 if(STAGGER_LINTS) # once is enough, so in the builds with lints
     stagger_script(test_model model 300 PROPERTIES COST 20)
     stagger_script(test_model_all sweep 900)

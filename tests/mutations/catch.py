@@ -1,6 +1,6 @@
 """Checks that each broken variant of variants.txt is caught by the tests that it names.
 
-    python3 -m tests.mutations.catch simulator build/dev/tests/broken_simulator          the same for search, worlds, open, host, group and owner
+    python3 -m tests.mutations.catch simulator build/dev/tests/broken_simulator          the same for search, worlds, open, host, group, owner and life
     python3 -m tests.mutations.catch units build/dev/tests/broken_unit_                  every variant of turns, by the unit tests that begin so
     python3 -m tests.mutations.catch worlds build/dev/tests/broken_worlds HALF_IS_ENOUGH     one of them, with how to repeat it
     python3 -m tests.mutations.catch chaos build/dev/tests/broken_stagger                the real program, by the chaos test; 77 if that cannot run here
@@ -75,7 +75,7 @@ def run_open_worlds(program: str, number: int, _: str) -> Found:
 
 
 def run_host_model(program: str, number: int, _: str) -> Found:
-    """Runs the search of a host, of its owner or of small groups, and returns the invariant that is violated."""
+    """Runs the search of a host, of its owner, of a version's life or of small groups, and returns the invariant that is violated."""
     done = run_with_variant(number, program)
     found = re.match(r"VIOLATION of ([a-z-]+):", done.stdout)
     return found[1] if done.returncode == 1 and found else None
@@ -105,12 +105,12 @@ def units(programs: str, number: int, _: str) -> Found:
 
 
 CATCHERS = {"simulator": run_simulator, "search": run_search, "worlds": run_worlds, "open": run_open_worlds, "host": run_host_model,
-            "group": run_host_model, "owner": run_host_model, "chaos": run_chaos, "units": units}
+            "group": run_host_model, "owner": run_host_model, "life": run_host_model, "chaos": run_chaos, "units": units}
 
 
 def is_of_turns(variant: variants.Variant) -> bool:
-    """Returns whether the variant breaks the rules of turns, that is, names none of the catchers worlds, host, group, owner and chaos."""
-    return variant.number > 0 and not {"worlds", "host", "group", "owner", "chaos"} & {line.split()[0] for line in variant.catchers}
+    """Returns whether the variant breaks the rules of turns, that is, names none of the catchers worlds, host, group, owner, life and chaos."""
+    return variant.number > 0 and not {"worlds", "host", "group", "owner", "life", "chaos"} & {line.split()[0] for line in variant.catchers}
 
 
 def catchers_of(variant: variants.Variant) -> list[str]:

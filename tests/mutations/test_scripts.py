@@ -11,6 +11,7 @@ SCRIPTS = {
     "test_broken_host": "tests.mutations.catch host {build}/tests/broken_host",
     "test_broken_group": "tests.mutations.catch group {build}/tests/broken_group",
     "test_broken_owner": "tests.mutations.catch owner {build}/tests/broken_owner",
+    "test_broken_life": "tests.mutations.catch life {build}/tests/broken_life",
     "test_broken_units": "tests.mutations.catch units {build}/tests/broken_unit_",
     "chaos_broken": "tests.mutations.catch chaos {build}/tests/broken_stagger",
 }

@@ -6,10 +6,27 @@
 #include "node/upgrade/target.h"
 #include "node/upgrade/steps.h"
 
-enum coord_step_kind guard_begin_step(struct agent *a, enum coord_step_kind step)
+struct life_sight guard_gather_life_sight(const struct agent *a)
 {
     (void)a;
-    return step;
+    return (struct life_sight){.installed = "", .previous = "", .target = "", .backup = ""};
+}
+
+void guard_check_way_back(struct agent *a)
+{
+    (void)a;
+}
+
+bool guard_has_reached_upgrade(const struct agent *a)
+{
+    (void)a;
+    return false;
+}
+
+bool runtime_recall_way_back(struct runtime *r, const char *previous, const char *backup)
+{
+    (void)r, (void)previous, (void)backup;
+    return false;
 }
 
 void guard_end_step(struct agent *a, enum coord_step_kind step, bool ok)
@@ -66,9 +83,9 @@ void guard_note_switch(struct agent *a)
     (void)a;
 }
 
-void guard_drop_trial(struct agent *a)
+void guard_take_event(struct agent *a, enum life_event event)
 {
-    (void)a;
+    (void)a, (void)event;
 }
 
 bool guard_has_version_failed(const struct agent *a, const char *version)

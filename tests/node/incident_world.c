@@ -408,7 +408,7 @@ static void run_agent_tick(void)
     update_own_node();
     update_node_comparison();
     agent->core = night.chain.core;
-    agent->guard.trial.record.stage = agent->core.memory.trial ? TRIAL_INSTALLED : TRIAL_NONE;
+    agent->owner.life.stage = agent->core.memory.trial ? LIFE_ON_TRIAL : LIFE_PROVEN;
     upgrade_update_halted(agent);
     guard_poll_progress(agent);
     status_track_node_downtime(agent);

@@ -61,7 +61,7 @@ static struct trial_record *begin_trial(void)
 {
     struct trial_record *record = &desk_agent->guard.trial.record;
     guard_begin_budget(desk_agent);
-    record->stage = TRIAL_INSTALLED;
+    desk_agent->owner.life.stage = LIFE_ON_TRIAL;
     driver = *runtime_driver(desk_agent->settings);
     driver.starts = true;
     runtime = (struct runtime){.driver = &driver, .previous = "v1"};

@@ -60,16 +60,26 @@ static int end_test(void **state)
     return desk_end(state);
 }
 
+/* Returns the step that a turn gets when it asks for this one. */
+static enum coord_step_kind ask_for(enum coord_step_kind asked)
+{
+    const struct life_sight sight = guard_gather_life_sight(agent);
+    enum life_event event = life_judge_request(&agent->owner.life, &sight, asked);
+    enum coord_step_kind step = life_find_row(agent->owner.life.stage, event).step;
+    guard_take_event(agent, event);
+    return step;
+}
+
 static void begin_stop(void)
 {
     agent->core.memory.errand = ERRAND_REBOOT;
-    assert_int_equal(guard_begin_step(agent, STEP_STOP), STEP_STOP);
+    assert_int_equal(ask_for(STEP_STOP), STEP_STOP);
 }
 
 static void begin_install(void)
 {
     begin_stop();
-    assert_int_equal(guard_begin_step(agent, STEP_REINIT), STEP_REINIT);
+    assert_int_equal(ask_for(STEP_REINIT), STEP_REINIT);
 }
 
 static void reload_record(void)
@@ -124,7 +134,7 @@ static void the_log_is_read_on_an_idle_chain_during_a_trial(void **state)
     guard_find_failure_cause(agent);
     assert_int_equal(agent->guard.cause.line.kind, FAILURE_NONE);
 
-    record->stage = TRIAL_INSTALLED;
+    agent->owner.life.stage = LIFE_ON_TRIAL;
     guard_find_failure_cause(agent);
     assert_int_equal(agent->guard.cause.line.kind, FAILURE_WRONG_HASH);
     assert_non_null(strstr(agent->guard.cause.rejection.text, "prevoting nil"));
@@ -178,11 +188,11 @@ static void each_exit_for_the_signer_needs_a_line_of_its_own(void **state)
     assert_false(
         is_exit_excused(NO_SIGNER "INF SignerListener: Connected\nError: no such store\n"));
     assert_true(is_exit_excused("\033[31mERR\033[0m SignerListener: Ping timeout\n"));
-    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_RESTORE);
+    assert_int_equal(ask_for(STEP_RESTORE), STEP_RESTORE);
     assert_false(guard_has_version_failed(agent, "v2"));
 
     set_path(SETTING_PROCESS_HOME, ""); /* which names no remote signer */
-    record->stage = TRIAL_INSTALLED;
+    agent->owner.life.stage = LIFE_ON_TRIAL;
     assert_false(is_exit_excused(NO_SIGNER));
     assert_true(file_remove(agent_dir(agent), "node.log"));
 }
@@ -229,7 +239,7 @@ static void make_blocks(struct rhythm rhythm, uint32_t count)
     for (uint32_t i = 0; i < count; i++) {
         desk_world.silent[US] = i % rhythm.period >= rhythm.signs;
         desk_blocks(1);
-        if (record->stage != TRIAL_NONE)
+        if (agent->owner.life.stage != LIFE_PROVEN)
             record->counted = view_head(desk_world.view);
     }
 }
@@ -286,14 +296,14 @@ static void a_version_that_was_given_up_does_not_lower_the_bar(void **state)
     (void)state;
     begin_install();
     make_blocks(a_third, 45);
-    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_RESTORE);
+    assert_int_equal(ask_for(STEP_RESTORE), STEP_RESTORE);
     guard_end_step(agent, STEP_RESTORE, true);
     make_blocks(all, 3);
     reload_record();
     begin_install();
     assert_int_equal(judge_rhythm(a_third, 6000, false), VERDICT_SIGNS_TOO_LITTLE);
 
-    guard_drop_trial(agent);
+    guard_take_event(agent, LIFE_OVERTAKEN);
     make_blocks(a_third, VIEW_BLOCKS_KEPT);
     begin_install();
     assert_int_equal(judge_rhythm(a_third, 6000, false), VERDICT_PASSED);
@@ -335,7 +345,7 @@ static enum coord_step_kind fail_plain_restart(void)
     *runtime.target = '\0';
     begin_install();
     agent->core.memory.failed = true;
-    return guard_begin_step(agent, STEP_RESTORE);
+    return ask_for(STEP_RESTORE);
 }
 
 /* The operator's commands can install a version in any turn, and so must be able to undo that. */
@@ -365,7 +375,7 @@ static void install_over_spanning_trial(void)
 {
     strcpy(runtime.previous, "v1");
     begin_install();
-    assert_int_equal(guard_begin_step(agent, STEP_START), STEP_START);
+    assert_int_equal(ask_for(STEP_START), STEP_START);
     poll_at_height(UPGRADE - 1, UPGRADE);
     poll_at_height(UPGRADE + 5, 0);
     strcpy(runtime.target, "v3");
@@ -378,19 +388,20 @@ static void a_failed_installation_leads_not_back_over_the_height(void **state)
     (void)state;
     install_over_spanning_trial();
     agent->core.memory.failed = true;
-    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_START);
-    assert_int_equal(record->stage, TRIAL_INSTALLED); /* the start is refused in TRIAL_RETURNING */
-    poll_at_height(0, 0);                             /* as after a restart of the agent */
-    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_START);
+    assert_int_equal(ask_for(STEP_RESTORE), STEP_START);
+    assert_int_equal(agent->owner.life.stage,
+                     LIFE_ON_TRIAL); /* the start is refused in LIFE_RETURNING */
+    poll_at_height(0, 0);            /* as after a restart of the agent */
+    assert_int_equal(ask_for(STEP_RESTORE), STEP_START);
 }
 
 static void the_operator_can_return_over_the_height(void **state)
 {
     (void)state;
     install_over_spanning_trial();
-    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_RESTORE);
+    assert_int_equal(ask_for(STEP_RESTORE), STEP_RESTORE);
     agent->core.memory.failed = true;
-    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_RESTORE); /* it has begun */
+    assert_int_equal(ask_for(STEP_RESTORE), STEP_RESTORE); /* it has begun */
 }
 
 static void a_first_installation_at_the_height_is_undone(void **state)
@@ -400,7 +411,7 @@ static void a_first_installation_at_the_height_is_undone(void **state)
     strcpy(runtime.previous, "v1");
     begin_install();
     agent->core.memory.failed = true;
-    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_RESTORE);
+    assert_int_equal(ask_for(STEP_RESTORE), STEP_RESTORE);
 }
 
 static const char *installed;
@@ -418,13 +429,13 @@ static void a_version_by_hand_stays_although_its_name_begins_like_the_failed_one
     installed = strcpy(runtime.previous, "v1");
     begin_install();
     installed = "v2";
-    assert_int_equal(guard_begin_step(agent, STEP_START), STEP_START);
+    assert_int_equal(ask_for(STEP_START), STEP_START);
     agent->core.memory.failed = true;
-    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_RESTORE);
+    assert_int_equal(ask_for(STEP_RESTORE), STEP_RESTORE);
     installed = "v2@sha256:0a";
-    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_RESTORE);
+    assert_int_equal(ask_for(STEP_RESTORE), STEP_RESTORE);
     installed = "v2.1";
-    assert_int_equal(guard_begin_step(agent, STEP_RESTORE), STEP_START);
+    assert_int_equal(ask_for(STEP_RESTORE), STEP_START);
 }
 
 /* --- a waived budget --- */
@@ -435,7 +446,7 @@ static void a_waiver_lasts_as_long_as_its_request(void **state)
     record->is_waived = true;
     begin_stop();
     guard_poll_trial(agent); /* the stop has failed, and the turn is given back */
-    assert_int_equal(record->stage, TRIAL_NONE);
+    assert_int_equal(agent->owner.life.stage, LIFE_PROVEN);
     begin_stop();
     assert_int_equal(record->account.budget, VERDICT_NO_BUDGET);
 

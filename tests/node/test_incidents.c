@@ -415,7 +415,7 @@ static void a_plain_cancel_keeps_a_version_that_signs_without_rpc(void **state)
     night_begin();
     struct agent *agent = night.agent;
     night.target = "v2";
-    agent->guard.trial.record.stage = TRIAL_INSTALLED;
+    agent->owner.life.stage = LIFE_ON_TRIAL;
     agent->queries.node_started_ms = night.chain.now.ms - MINUTE_MS;
     night.own.answers = false;
     assert_false(agent_cancels_version(agent, &cancel));

@@ -1,0 +1,337 @@
+/* Decides each step in the life of a version, and each rollback (life.h). */
+#include "coord/life.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+#define PROVEN (1u << LIFE_PROVEN)
+#define REQUESTED (1u << LIFE_REQUESTED)
+#define ON_TRIAL (1u << LIFE_ON_TRIAL)
+#define RETURNING (1u << LIFE_RETURNING)
+#define ANY (PROVEN | REQUESTED | ON_TRIAL | RETURNING)
+#define STAYS LIFE_STAGE_COUNT
+
+/* --- questions about the versions --- */
+
+bool life_has_other_version(const struct life *life, const struct life_sight *sight)
+{
+    if (life->has_switched)
+        return false;
+    if (sight->leads_back)
+        return true;
+    if (sight->runs_commands)
+        return *life->version || sight->has_restore_command;
+    return !*sight->installed && *life->version;
+}
+
+bool life_is_patch_on_trial(const struct life *life, const struct life_sight *sight)
+{
+    return life->stage == LIFE_ON_TRIAL && life_has_other_version(life, sight) &&
+           (*life->version || sight->leads_back);
+}
+
+bool life_is_way_back_queued(const struct life *life, const char *target, bool is_reboot)
+{
+    const struct way_back *way = &life->way_back;
+    return way->stage == WAY_BACK_TAKEN && is_reboot && (*way->previous || life->wants_return) &&
+           strcmp(target, way->previous) == 0;
+}
+
+bool life_is_way_back_on_trial(const struct life *life)
+{
+    return life->way_back.stage == WAY_BACK_TAKEN && life->stage == LIFE_ON_TRIAL &&
+           *life->version && strcmp(life->version, life->way_back.previous) == 0;
+}
+
+static bool is_target_previous(const struct life_sight *sight)
+{
+    return *sight->target && strcmp(sight->target, sight->previous) == 0;
+}
+
+/* Returns whether a version is on trial, and the target is neither that nor the previous one. */
+static bool is_third_version(const struct life *life, const struct life_sight *sight)
+{
+    return life->stage == LIFE_ON_TRIAL && *sight->target && !life->wants_return &&
+           !is_target_previous(sight) && strcmp(sight->target, life->version) != 0;
+}
+
+/* Returns whether the version that runs becomes the previous one, although its trial has not ended. A rollback beyond it would not
+ * help if it was only restarted, has fixed a stuck node, or works and is what the chain's plan asks for. */
+static bool is_superseded(const struct life *life, const struct life_sight *sight)
+{
+    return is_third_version(life, sight) &&
+           (!life_has_other_version(life, sight) || sight->has_fixed_node ||
+            (sight->is_planned && sight->works));
+}
+
+/* Returns whether the turn replaces a version on trial that does not sign, and only the operator's commands know the names of
+ * versions. The target can then be the previous version, which must get its own data. In a halted chain no one signs, and an older
+ * WAL would do harm. */
+static bool replaces_silent_version(const struct life *life, const struct life_sight *sight)
+{
+    return is_third_version(life, sight) && !*sight->previous && !sight->works && *sight->backup &&
+           !sight->has_reached_upgrade && !sight->has_chain_halted;
+}
+
+bool life_keeps_backup(const struct life *life, const struct life_sight *sight)
+{
+    return life->stage == LIFE_ON_TRIAL && *sight->backup && !is_superseded(life, sight);
+}
+
+bool life_restores_before(const struct life *life, const struct life_sight *sight)
+{
+    return life->stage == LIFE_RETURNING ||
+           (life_keeps_backup(life, sight) && replaces_silent_version(life, sight));
+}
+
+/* --- from what is asked for or seen to an event --- */
+
+static enum life_event judge_stop(const struct life *life, const struct life_sight *sight)
+{
+    if (!sight->is_reboot)
+        return LIFE_STOP_FOR_WORK;
+    if (is_superseded(life, sight))
+        return LIFE_STOP_FOR_SUCCESSOR;
+    return is_third_version(life, sight) ? LIFE_STOP_FOR_REPLACEMENT : LIFE_STOP_FOR_CHANGE;
+}
+
+static enum life_event judge_install(const struct life *life, const struct life_sight *sight)
+{
+    if (life->wants_return && life_is_way_back_queued(life, sight->target, sight->is_reboot))
+        return *sight->target ? LIFE_TAKE_WAY_BACK : LIFE_TAKE_UNNAMED_WAY_BACK;
+    bool is_undone = life->stage == LIFE_ON_TRIAL && life->wants_return &&
+                     (!*sight->target || is_target_previous(sight));
+    if (life->stage == LIFE_RETURNING || is_undone || replaces_silent_version(life, sight))
+        return *sight->target ? LIFE_INSTALL_ON_OLDER_DATA : LIFE_GIVE_UP;
+    return LIFE_INSTALL;
+}
+
+/* Returns whether a person has installed a further version since the rollback began. That might be of a later era, of which the
+ * agent has seen nothing. */
+static bool was_replaced_by_hand(const struct life *life, const struct life_sight *sight)
+{
+    if (life->stage != LIFE_RETURNING || !life->has_started || !*sight->installed)
+        return false;
+    size_t length = strlen(sight->target);
+    bool is_requested =
+        strncmp(sight->installed, sight->target, length) == 0 &&
+        (sight->installed[length] == '\0' || sight->installed[length] == '@'); /* an image's id */
+    return !is_requested && !sight->is_version_installed && !sight->is_previous_installed;
+}
+
+/* A rollback is left out if it could lead back over an upgrade's height. Short of a switch there, one that has begun or that the
+ * operator has asked for is carried out. So is one that only undoes a failed installation, for a version that the agent can name. */
+static enum life_event judge_rollback(const struct life *life, const struct life_sight *sight)
+{
+    if (was_replaced_by_hand(life, sight))
+        return LIFE_REPLACED_BY_HAND;
+    bool is_automatic =
+        life->stage == LIFE_ON_TRIAL && sight->has_turn_failed && !life->wants_return;
+    bool might_cross = is_automatic && (life->has_started || !*sight->previous) &&
+                       (sight->was_upgrade_due || sight->has_reached_upgrade);
+    return life->has_switched || might_cross ? LIFE_GIVE_UP_TOO_LATE : LIFE_GIVE_UP;
+}
+
+enum life_event life_judge_request(const struct life *life, const struct life_sight *sight,
+                                   enum coord_step_kind asked)
+{
+    assert(asked != STEP_NONE);
+    if (asked == STEP_STOP)
+        return judge_stop(life, sight);
+    if (asked == STEP_REINIT)
+        return judge_install(life, sight);
+    return asked == STEP_RESTORE ? judge_rollback(life, sight) : LIFE_START;
+}
+
+enum life_event life_judge_success(const struct life *life, const struct life_sight *sight,
+                                   enum coord_step_kind step)
+{
+    if (life->stage == LIFE_RETURNING &&
+        (step == STEP_RESTORE || (step == STEP_REINIT && is_target_previous(sight))))
+        return LIFE_PREVIOUS_IS_BACK;
+    return step == STEP_REINIT && life->stage >= LIFE_ON_TRIAL ? LIFE_IS_INSTALLED : LIFE_NO_EVENT;
+}
+
+enum life_event life_judge_rest(const struct life *life, const struct life_sight *sight)
+{
+    if (life->stage == LIFE_REQUESTED && (!sight->is_turn_offline || sight->is_in_maintenance))
+        return LIFE_TURN_ENDS;
+    if (life->stage == LIFE_ON_TRIAL && sight->has_passed && !life->wants_return)
+        return LIFE_PASSES;
+    if (life->stage != LIFE_RETURNING)
+        return LIFE_NO_EVENT;
+    if (sight->is_in_maintenance)
+        return *sight->previous && !sight->leads_back ? LIFE_RESTORED_BY_HAND : LIFE_NO_EVENT;
+    return sight->runs ? LIFE_ROLLBACK_IS_DROPPED : LIFE_NO_EVENT;
+}
+
+/* --- the way back --- */
+
+/* Returns the way back from the version on trial. Where the driver cannot name the previous one, it is what the earlier way back has
+ * left running. */
+static struct way_back describe_way_back(const struct life *life, const struct life_sight *sight,
+                                         enum way_back_stage stage)
+{
+    const struct way_back *earlier = &life->way_back;
+    struct way_back way = {.stage = stage, .era = sight->era};
+    const char *previous = sight->previous;
+    if (!*previous && earlier->era == way.era)
+        previous = earlier->stage == WAY_BACK_USED ? earlier->previous : earlier->patch;
+    snprintf(way.patch, sizeof way.patch, "%s",
+             *sight->installed ? sight->installed : life->version);
+    snprintf(way.previous, sizeof way.previous, "%s", previous);
+    snprintf(way.backup, sizeof way.backup, "%s", sight->backup);
+    return way;
+}
+
+/* Notes what the version on trial has replaced, as it stays. */
+static void keep_patch(struct life *life, const struct life_sight *sight)
+{
+    bool is_upgrade = sight->has_reached_upgrade || sight->is_planned;
+    const struct way_back way =
+        describe_way_back(life, sight, is_upgrade ? WAY_BACK_CLOSED : WAY_BACK_OPEN);
+    bool is_repeated = !*sight->previous && strcmp(way.patch, way.previous) == 0;
+    if (life_is_way_back_on_trial(life))
+        life->way_back.stage = WAY_BACK_USED;
+    else if (life_is_patch_on_trial(life, sight) && !is_repeated)
+        life->way_back = way;
+}
+
+/* Notes that the patch on trial is undone. A rollback gives up what is installed, unless that is the previous version already. */
+static void give_up_trial(struct life *life, const struct life_sight *sight)
+{
+    if (life_is_patch_on_trial(life, sight) && !life_is_way_back_on_trial(life) &&
+        life->way_back.stage != WAY_BACK_RESTORING)
+        life->way_back = describe_way_back(life, sight, WAY_BACK_USED);
+    if (!sight->is_previous_installed)
+        snprintf(life->version, sizeof life->version, "%s", sight->installed);
+}
+
+/* Gives up the patch that the way back leads away from. */
+static void take_way_back(struct life *life, const struct life_sight *sight)
+{
+    snprintf(life->version, sizeof life->version, "%s",
+             sight->is_previous_installed ? life->way_back.patch : sight->installed);
+    life->way_back.stage = WAY_BACK_RESTORING;
+    life->wants_return = false;
+}
+
+static void end_way_back(struct life *life, const struct life_sight *sight)
+{
+    (void)sight;
+    if (life->way_back.stage == WAY_BACK_RESTORING)
+        life->way_back.stage = WAY_BACK_USED;
+}
+
+/* Bars every rollback, since the restore command would bring back what ran before the upgrade. */
+static void close_way_back(struct life *life, const struct life_sight *sight)
+{
+    (void)sight;
+    life->has_switched = true;
+    life->wants_return &= life->stage == LIFE_REQUESTED;
+    life->way_back = (struct way_back){.stage = WAY_BACK_CLOSED};
+}
+
+bool life_note_request(struct life *life, bool takes_way_back, bool has_target, bool wants_return)
+{
+    enum way_back_stage way = life->way_back.stage;
+    if (takes_way_back)
+        way = WAY_BACK_TAKEN;
+    else if (way == WAY_BACK_TAKEN && has_target && !wants_return)
+        way = WAY_BACK_OPEN;
+    bool has_changed = life->way_back.stage != way || life->wants_return != wants_return;
+    life->way_back.stage = way;
+    life->wants_return = wants_return;
+    return has_changed;
+}
+
+/* --- the version on trial --- */
+
+/* A plain restart of a version on trial leaves its name. */
+static void name_version(struct life *life, const struct life_sight *sight)
+{
+    if (*sight->target || life->stage != LIFE_ON_TRIAL)
+        snprintf(life->version, sizeof life->version, "%s", sight->target);
+}
+
+/* The operator's commands lead back to the version of a switch only once they have installed a different one. */
+static void note_installed(struct life *life, const struct life_sight *sight)
+{
+    if (*life->version && !sight->is_version_of_switch)
+        life->has_switched = false;
+}
+
+static void note_start(struct life *life, const struct life_sight *sight)
+{
+    (void)sight;
+    life->has_started = true;
+}
+
+/* --- the table --- */
+
+const struct life_row life_table[] = {
+    {ANY, LIFE_STOP_FOR_WORK, STAYS, STEP_STOP, NULL},
+    {PROVEN, LIFE_STOP_FOR_CHANGE, LIFE_REQUESTED, STEP_STOP, NULL},
+    {REQUESTED | ON_TRIAL | RETURNING, LIFE_STOP_FOR_CHANGE, STAYS, STEP_STOP, NULL},
+    {ON_TRIAL, LIFE_STOP_FOR_SUCCESSOR, LIFE_REQUESTED, STEP_STOP, keep_patch},
+    {ON_TRIAL, LIFE_STOP_FOR_REPLACEMENT, STAYS, STEP_STOP, NULL},
+    {PROVEN | REQUESTED | ON_TRIAL, LIFE_INSTALL, LIFE_ON_TRIAL, STEP_REINIT, name_version},
+    {ON_TRIAL, LIFE_INSTALL_ON_OLDER_DATA, LIFE_RETURNING, STEP_REINIT, give_up_trial},
+    {RETURNING, LIFE_INSTALL_ON_OLDER_DATA, STAYS, STEP_REINIT, NULL},
+    {ANY, LIFE_TAKE_WAY_BACK, LIFE_RETURNING, STEP_REINIT, take_way_back},
+    {ANY, LIFE_TAKE_UNNAMED_WAY_BACK, LIFE_RETURNING, STEP_RESTORE, take_way_back},
+    {ON_TRIAL, LIFE_GIVE_UP, LIFE_RETURNING, STEP_RESTORE, give_up_trial},
+    {PROVEN | REQUESTED | RETURNING, LIFE_GIVE_UP, LIFE_RETURNING, STEP_RESTORE, NULL},
+    {ANY, LIFE_GIVE_UP_TOO_LATE, STAYS, STEP_START, NULL},
+    {RETURNING, LIFE_REPLACED_BY_HAND, LIFE_PROVEN, STEP_START, close_way_back},
+    {PROVEN | REQUESTED, LIFE_START, STAYS, STEP_START, NULL},
+    {ON_TRIAL, LIFE_START, STAYS, STEP_START, note_start},
+    {RETURNING, LIFE_START, STAYS, STEP_RESTORE, NULL},
+    {ON_TRIAL, LIFE_IS_INSTALLED, STAYS, STEP_NONE, note_installed},
+    {RETURNING, LIFE_IS_INSTALLED, LIFE_ON_TRIAL, STEP_NONE, name_version},
+    {RETURNING, LIFE_PREVIOUS_IS_BACK, LIFE_PROVEN, STEP_NONE, end_way_back},
+    {REQUESTED, LIFE_TURN_ENDS, LIFE_PROVEN, STEP_NONE, NULL},
+    {ON_TRIAL, LIFE_PASSES, LIFE_PROVEN, STEP_NONE, keep_patch},
+    {RETURNING, LIFE_RESTORED_BY_HAND, LIFE_PROVEN, STEP_NONE, NULL},
+    {RETURNING, LIFE_ROLLBACK_IS_DROPPED, LIFE_ON_TRIAL, STEP_NONE, NULL},
+    {ANY, LIFE_SWITCH, LIFE_PROVEN, STEP_NONE, close_way_back},
+    {ANY, LIFE_OVERTAKEN, LIFE_PROVEN, STEP_NONE, NULL},
+    {ANY, LIFE_NO_EVENT, STAYS, STEP_NONE, NULL},
+};
+
+struct life_row life_find_row(enum life_stage stage, enum life_event event)
+{
+    const struct life_row *row = life_table;
+    for (; row->event != event || !(row->stages & 1u << stage); row++)
+        assert(row->event != LIFE_NO_EVENT);
+    struct life_row found = *row;
+    if (found.next == STAYS)
+        found.next = stage;
+    return found;
+}
+
+bool life_begins_change(const struct life *life, enum life_event event)
+{
+    bool asks_for_change =
+        event == LIFE_STOP_FOR_CHANGE || event == LIFE_INSTALL || life_takes_way_back(event);
+    return event == LIFE_STOP_FOR_SUCCESSOR || (life->stage == LIFE_PROVEN && asks_for_change);
+}
+
+void life_take_event(struct life *life, const struct life_sight *sight, enum life_event event)
+{
+    const struct life_row row = life_find_row(life->stage, event);
+    bool is_postponed = life->stage == LIFE_REQUESTED && row.next == LIFE_PROVEN;
+    bool ends_change =
+        row.next != life->stage && (row.next == LIFE_PROVEN || row.next == LIFE_RETURNING);
+    if (life_begins_change(life, event))
+        life->has_started = false;
+    if (row.step == STEP_REINIT &&
+        *sight->installed) /* such a driver keeps an upgrade's version as the previous one */
+        life->has_switched = false;
+    if (row.note)
+        row.note(life, sight);
+    if (ends_change && !is_postponed)
+        life->wants_return = false;
+    life->stage = row.next;
+}

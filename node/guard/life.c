@@ -1,0 +1,248 @@
+/* Gathers what the life of a version (coord/life.h) is decided by. For each of its events it keeps the budget and the list of failed
+ * versions in line, and saves the record. */
+#include <string.h>
+
+#include "node/backup/facts.h"
+#include "node/guard/guard.h"
+#include "node/guard/witness.h"
+#include "node/home/halt_settings.h"
+#include "proto/base/text.h"
+
+/* --- the sight --- */
+
+struct life_sight guard_gather_versions(const struct agent *agent)
+{
+    const struct runtime *runtime = agent->runtime;
+    return (struct life_sight){.installed = runtime_installed(runtime),
+                               .previous = runtime_previous(runtime),
+                               .target = runtime_target(runtime),
+                               .leads_back = runtime_leads_back(runtime),
+                               .runs_commands = runtime_traits(runtime)->runs_commands,
+                               .has_restore_command =
+                                   settings_given(agent->settings, SETTING_COMMAND_RESTORE),
+                               .is_version_of_switch = text_hash(agent->owner.life.version) ==
+                                                       agent->guard.trial.record.switched_to};
+}
+
+static bool does_version_work(const struct agent *agent)
+{
+    return agent_is_follower(agent) ? agent->guard.trial.evidence.period.ms != 0
+                                    : agent->guard.trial.record.has_signed_last;
+}
+
+struct life_sight guard_gather_life_sight(const struct agent *agent)
+{
+    const struct guard_trial *trial = &agent->guard.trial;
+    const struct coord_memory *turn = &agent->core.memory;
+    const char *version = agent->owner.life.version;
+    const struct request *request = requests_find_latest(&agent->owner.requests, version);
+    struct life_sight sight = guard_gather_versions(agent);
+    sight.backup = runtime_get_backup_name(agent->runtime);
+    sight.is_previous_installed = runtime_is_installed(agent->runtime, sight.previous);
+    sight.is_version_installed = runtime_is_installed(agent->runtime, version);
+    sight.is_reboot = turn->errand == ERRAND_REBOOT;
+    sight.has_turn_failed = turn->failed;
+    sight.is_turn_offline = turn->state == COORD_OFFLINE;
+    sight.is_in_maintenance = agent_is_in_maintenance(agent);
+    sight.is_planned = request && request->owner == REQUEST_OF_PLAN;
+    sight.works = does_version_work(agent);
+    sight.has_fixed_node = guard_has_trial_fixed_node(agent);
+    sight.has_passed = trial->verdict == VERDICT_PASSED && !turn->trial;
+    sight.runs = agent->guard.progress.answers && runtime_health(agent->runtime) != RUNTIME_DOWN;
+    sight.era = agent->owner.requests.era;
+    sight.has_chain_halted = guard_judge_chain(agent) == VERDICT_CHAIN_HALTED;
+    sight.has_reached_upgrade = guard_has_reached_upgrade(agent);
+    sight.was_upgrade_due = trial->record.was_upgrade_due;
+    return sight;
+}
+
+bool guard_is_patch_on_trial(const struct agent *agent)
+{
+    if (!agent->runtime || !guard_is_on_trial(agent))
+        return false;
+    const struct life_sight sight = guard_gather_versions(agent);
+    return life_is_patch_on_trial(&agent->owner.life, &sight);
+}
+
+bool guard_is_way_back_queued(const struct agent *agent)
+{
+    return agent->runtime &&
+           life_is_way_back_queued(&agent->owner.life, runtime_target(agent->runtime),
+                                   agent->core.memory.errand == ERRAND_REBOOT);
+}
+
+bool guard_is_new_version_silent(const struct agent *agent)
+{
+    const char *previous = runtime_previous(agent->runtime);
+    return guard_is_on_trial(agent) && !does_version_work(agent) && *previous &&
+           strcmp(previous, runtime_installed(agent->runtime)) != 0;
+}
+
+bool guard_read_backup(const struct agent *agent, const char *name, struct backup_node *node)
+{
+    struct backup backup;
+    char path[PATH_MAX];
+    if (!*name || !backup_open(&backup, agent->settings, NULL) ||
+        !backup_find(&backup, name, path, NULL))
+        return false;
+    *node = backup_facts_read(path);
+    return true;
+}
+
+void guard_check_way_back(struct agent *agent)
+{
+    struct life *life = &agent->owner.life;
+    struct backup_node node;
+    if (!life->wants_return || !guard_is_way_back_queued(agent) ||
+        guard_read_backup(agent, life->way_back.backup, &node))
+        return;
+    agent_say(agent, LEVEL_UNUSUAL, "%s cannot be restored any more: the present data stay",
+              life->way_back.backup);
+    life->wants_return = false;
+}
+
+/* --- the versions that have failed --- */
+
+bool guard_has_version_failed(const struct agent *agent, const char *version)
+{
+    const struct trial_record *record = &agent->guard.trial.record;
+    for (size_t i = 0; *version && i < GUARD_FAILED_MAX; i++)
+        if (strcmp(record->failed[i], version) == 0)
+            return true;
+    return false;
+}
+
+/* Puts the version first in the list of failed versions if it `has_failed`, or else removes it from there. */
+static void update_failed_versions(struct trial_record *record, const char *version,
+                                   bool has_failed)
+{
+    char others[GUARD_FAILED_MAX][RUNTIME_TARGET_MAX] = {""};
+    size_t count = 0;
+    if (has_failed && *version)
+        text_fit(others[count++], sizeof *others, "%s", version);
+    for (size_t i = 0; i < GUARD_FAILED_MAX && count < GUARD_FAILED_MAX; i++)
+        if (*record->failed[i] && strcmp(record->failed[i], version) != 0)
+            memcpy(others[count++], record->failed[i], sizeof record->failed[i]);
+    memcpy(record->failed, others, sizeof others);
+}
+
+/* --- the budget --- */
+
+/* Returns the last block if the chain has halted, or might have: the node is stuck or has failed,
+ * and no one is seen to continue. Returns 0 otherwise. */
+static uint64_t find_halt_height(const struct agent *agent)
+{
+    enum verdict_chain chain = guard_judge_chain(agent);
+    bool is_stuck = (agent->guard.progress.answers && guard_is_node_stalled(agent)) ||
+                    agent->guard.cause.line.kind != FAILURE_NONE || guard_is_crashing(agent);
+    bool has_halted = chain == VERDICT_CHAIN_HALTED || (chain == VERDICT_CHAIN_UNKNOWN && is_stuck);
+    return has_halted ? guard_chain_height(agent) : 0;
+}
+
+/* Records the limit of missed blocks and the halt-height of the change for which the node is stopped.
+ * A trial that continues keeps its count. */
+static void account_for_change(struct agent *agent, enum life_event event)
+{
+    struct trial_record *record = &agent->guard.trial.record;
+    uint64_t halt_height = halt_settings_read_height(agent->settings);
+    bool is_first_try = agent->core.memory.attempts == 0;
+    if (!guard_trial_awaits_chain(agent))
+        agent->witnesses.patched_at = find_halt_height(agent);
+    if (life_begins_change(&agent->owner.life, event)) {
+        guard_begin_budget(agent);
+        guard_note_running_binary(agent, true);
+        guard_reserve_disk_space(agent);
+    } else if (event == LIFE_STOP_FOR_REPLACEMENT && is_first_try) {
+        if (!runtime_has_backup(agent->runtime)) /* as after a plain restart: one is made now */
+            guard_note_health(agent);
+        guard_reinstate_budget(agent);
+        guard_note_running_binary(agent, true);
+    } else if (agent->owner.life.stage == LIFE_REQUESTED && !record->is_waived && is_first_try) {
+        guard_reinstate_budget(agent); /* the request can have replaced one that waived it */
+    }
+    if (record->is_waived)
+        record->account.budget = VERDICT_NO_BUDGET;
+    if (halt_height > 0 && halt_height >= agent->guard.progress.height && record->last_height == 0)
+        record->last_height = halt_height;
+}
+
+/* --- events --- */
+
+/* Notes what the event, which the record has taken in the stage `before`, says about its version. A
+ * version whose signer is away has not failed. */
+static void note_outcome(struct agent *agent, const struct life_sight *sight, enum life_event event,
+                         enum life_stage before)
+{
+    struct trial_record *record = &agent->guard.trial.record;
+    const struct life *life = &agent->owner.life;
+    bool has_run = before == LIFE_ON_TRIAL || life_takes_way_back(event);
+    bool is_given_up = life->stage == LIFE_RETURNING && (has_run || before != LIFE_RETURNING);
+    bool is_other = has_run && life_has_other_version(life, sight);
+    if (is_given_up && is_other)
+        record->given_up_at = record->counted;
+    if (is_given_up || event == LIFE_PASSES)
+        update_failed_versions(record, life->version,
+                               is_given_up && is_other && !guard_is_signer_away(agent));
+    if (event == LIFE_PASSES && is_other)
+        agent_say(agent, LEVEL_INFO, "the new version has passed its trial, and stays");
+    if (event == LIFE_PREVIOUS_IS_BACK)
+        record->is_unrestored = runtime_is_unrestored(agent->runtime);
+    if (event == LIFE_SWITCH || event == LIFE_REPLACED_BY_HAND)
+        record->switched_to = text_hash(sight->target);
+}
+
+/* Passes the event to the record, and saves that if it has changed. A new stage or installation
+ * discards the verdict. */
+static void take_event(struct agent *agent, const struct life_sight *sight, enum life_event event)
+{
+    struct guard_trial *trial = &agent->guard.trial;
+    struct life *life = &agent->owner.life;
+    const struct life before = *life;
+    bool is_accounted = life_begins_change(life, event) || event == LIFE_STOP_FOR_CHANGE ||
+                        event == LIFE_STOP_FOR_REPLACEMENT;
+    if (is_accounted)
+        account_for_change(agent, event);
+    life_take_event(life, sight, event);
+    note_outcome(agent, sight, event, before.stage);
+    if (event == LIFE_INSTALL && *life->version && strcmp(life->version, before.version) != 0)
+        trial->record.has_signed_last = false;
+    bool is_new = life->stage != before.stage || event == LIFE_INSTALL || event == LIFE_SWITCH ||
+                  life_takes_way_back(event);
+    if (is_new) {
+        trial->verdict = VERDICT_OPEN;
+        trial->is_proven = trial->was_paused = false;
+        trial->signs_since.ms = 0;
+    }
+    if (is_new || is_accounted || life->has_started != before.has_started ||
+        life->has_switched != before.has_switched)
+        guard_save_trial(agent);
+}
+
+void guard_take_event(struct agent *agent, enum life_event event)
+{
+    const struct life_sight sight = guard_gather_life_sight(agent);
+    take_event(agent, &sight, event);
+}
+
+void guard_note_switch(struct agent *agent)
+{
+    const struct life *life = &agent->owner.life;
+    const struct life_sight sight = guard_gather_versions(agent);
+    if (!life->has_switched || life->stage != LIFE_PROVEN ||
+        agent->guard.trial.record.switched_to != text_hash(sight.target))
+        take_event(agent, &sight, LIFE_SWITCH);
+}
+
+void guard_note_success(struct agent *agent, enum coord_step_kind step)
+{
+    const struct life_sight sight = guard_gather_versions(agent);
+    take_event(agent, &sight, life_judge_success(&agent->owner.life, &sight, step));
+}
+
+void guard_note_rest(struct agent *agent)
+{
+    if (agent->owner.life.stage == LIFE_PROVEN)
+        return;
+    const struct life_sight sight = guard_gather_life_sight(agent);
+    take_event(agent, &sight, life_judge_rest(&agent->owner.life, &sight));
+}

@@ -1,0 +1,203 @@
+/* Tests the table of a version's life (coord/life.h), and that coord/HOST.md prints it. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "coord/life.h"
+
+#define PAGE_MAX 30000
+#define ROW_MAX 300
+
+static struct life life;
+static struct life_sight sight;
+
+/* A turn is to replace v1 by v2, on a host whose driver sees versions. */
+static int set_up_patch(void **state)
+{
+    (void)state;
+    life = (struct life){.stage = LIFE_PROVEN};
+    sight = (struct life_sight){
+        .installed = "v1", .previous = "", .target = "v2", .backup = "", .is_reboot = true};
+    return 0;
+}
+
+/* Returns the step that a turn gets when it asks for this one. */
+static enum coord_step_kind ask_for(enum coord_step_kind asked)
+{
+    enum life_event event = life_judge_request(&life, &sight, asked);
+    enum coord_step_kind step = life_find_row(life.stage, event).step;
+    life_take_event(&life, &sight, event);
+    return step;
+}
+
+static void finish(enum coord_step_kind step)
+{
+    life_take_event(&life, &sight, life_judge_success(&life, &sight, step));
+}
+
+static void install_patch(void)
+{
+    assert_int_equal(ask_for(STEP_STOP), STEP_STOP);
+    assert_int_equal(ask_for(STEP_REINIT), STEP_REINIT);
+    sight = (struct life_sight){.installed = "v2",
+                                .previous = "v1",
+                                .target = "v2",
+                                .backup = "b1",
+                                .leads_back = true,
+                                .is_version_installed = true};
+    finish(STEP_REINIT);
+    assert_int_equal(ask_for(STEP_START), STEP_START);
+}
+
+static void pass_trial(void)
+{
+    sight.has_passed = true;
+    life_take_event(&life, &sight, life_judge_rest(&life, &sight));
+    assert_int_equal(life.stage, LIFE_PROVEN);
+}
+
+static void a_version_that_was_given_up_is_not_started(void **state)
+{
+    (void)state;
+    install_patch();
+    assert_int_equal(ask_for(STEP_RESTORE), STEP_RESTORE);
+    assert_int_equal(ask_for(STEP_START), STEP_RESTORE);
+    finish(STEP_RESTORE);
+    assert_int_equal(life.way_back.stage, WAY_BACK_USED);
+    assert_int_equal(ask_for(STEP_START), STEP_START);
+}
+
+static void a_late_rollback_returns_without_a_trial(void **state)
+{
+    (void)state;
+    install_patch();
+    pass_trial();
+    assert_string_equal(life.way_back.backup, "b1");
+    assert_true(life_note_request(&life, true, true, true));
+    sight.target = "v1";
+    sight.is_reboot = true;
+    assert_int_equal(ask_for(STEP_STOP), STEP_STOP);
+    assert_int_equal(ask_for(STEP_REINIT), STEP_REINIT);
+    assert_true(life.stage == LIFE_RETURNING && life.way_back.stage == WAY_BACK_RESTORING);
+    finish(STEP_REINIT);
+    assert_true(life.stage == LIFE_PROVEN && life.way_back.stage == WAY_BACK_USED &&
+                !life.wants_return);
+}
+
+static void a_further_version_takes_back_a_rollback(void **state)
+{
+    (void)state;
+    install_patch();
+    pass_trial();
+    assert_true(life_note_request(&life, true, true, false));
+    assert_false(life_note_request(&life, false, false, false));
+    assert_true(life_note_request(&life, false, true, false));
+    assert_int_equal(life.way_back.stage, WAY_BACK_OPEN);
+}
+
+static void a_fix_becomes_the_previous_version_before_it_has_passed(void **state)
+{
+    (void)state;
+    install_patch();
+    sight.target = "v3";
+    sight.is_reboot = true;
+    assert_true(life_keeps_backup(&life, &sight));
+    sight.has_fixed_node = true;
+    assert_false(life_keeps_backup(&life, &sight));
+    assert_int_equal(ask_for(STEP_STOP), STEP_STOP);
+    assert_int_equal(life.stage, LIFE_REQUESTED);
+    assert_string_equal(life.way_back.patch, "v2");
+}
+
+static void nothing_returns_after_a_switch(void **state)
+{
+    (void)state;
+    install_patch();
+    life_take_event(&life, &sight, LIFE_SWITCH);
+    assert_int_equal(life.way_back.stage, WAY_BACK_CLOSED);
+    assert_int_equal(ask_for(STEP_RESTORE), STEP_START);
+}
+
+/* --- the page --- */
+
+static const char *const stage_names[] = {"proven", "requested", "on trial", "returning",
+                                          "the same"};
+static const char *const step_names[] = {[STEP_NONE] = "none",
+                                         [STEP_STOP] = "stop",
+                                         [STEP_REINIT] = "install",
+                                         [STEP_START] = "start",
+                                         [STEP_RESTORE] = "restore and start"};
+static const char *const event_names[LIFE_EVENT_COUNT] = {
+    [LIFE_STOP_FOR_WORK] = "a maintenance begins",
+    [LIFE_STOP_FOR_CHANGE] = "a restart or a patch begins",
+    [LIFE_STOP_FOR_SUCCESSOR] =
+        "a further patch begins, and a rollback beyond the present version would not help",
+    [LIFE_STOP_FOR_REPLACEMENT] = "any other further patch begins",
+    [LIFE_INSTALL] = "the turn installs its version",
+    [LIFE_INSTALL_ON_OLDER_DATA] = "the turn installs a version in place of one that is given up",
+    [LIFE_TAKE_WAY_BACK] = "`rollback --restore` undoes a patch that has passed",
+    [LIFE_TAKE_UNNAMED_WAY_BACK] = "the same, and only your commands know the previous version",
+    [LIFE_GIVE_UP] = "the version fails, or you undo it",
+    [LIFE_GIVE_UP_TOO_LATE] = "the same, but a rollback could cross an upgrade",
+    [LIFE_REPLACED_BY_HAND] = "you have installed a further version by hand",
+    [LIFE_START] = "the turn starts the node",
+    [LIFE_IS_INSTALLED] = "a new version has been installed",
+    [LIFE_PREVIOUS_IS_BACK] = "the previous version is back",
+    [LIFE_TURN_ENDS] = "the turn ends before an installation",
+    [LIFE_PASSES] = "the version passes its trial",
+    [LIFE_RESTORED_BY_HAND] = "you have restored the previous version in a maintenance",
+    [LIFE_ROLLBACK_IS_DROPPED] = "the turn has dropped its rollback, and the node runs",
+    [LIFE_SWITCH] = "an upgrade installs its version",
+    [LIFE_OVERTAKEN] = "the node has been started in place of a rollback"};
+
+static void print_row(FILE *out, const struct life_row *row)
+{
+    const char *separator = "";
+    bool is_any = row->stages == (1U << LIFE_STAGE_COUNT) - 1;
+    fprintf(out, "| %s", is_any ? "any" : "");
+    for (enum life_stage stage = LIFE_PROVEN; !is_any && stage < LIFE_STAGE_COUNT; stage++) {
+        if (row->stages & 1U << stage) {
+            fprintf(out, "%s%s", separator, stage_names[stage]);
+            separator = ", ";
+        }
+    }
+    assert_non_null(event_names[row->event]);
+    fprintf(out, " | %s | %s | %s |\n", event_names[row->event], stage_names[row->next],
+            step_names[row->step]);
+}
+
+static void the_page_has_the_table(void **state)
+{
+    (void)state;
+    static char page[PAGE_MAX], table[LIFE_EVENT_COUNT * ROW_MAX];
+    FILE *in = fopen(HOST_PAGE, "r"), *out = fmemopen(table, sizeof table, "w");
+    assert_true(in && out && fread(page, 1, sizeof page - 1, in) > 0);
+    fputs("| stage | event | next stage | step |\n|---|---|---|---|\n", out);
+    for (const struct life_row *row = life_table; row->event != LIFE_NO_EVENT; row++)
+        print_row(out, row);
+    fputs("\n", out);
+    assert_true(fclose(in) == 0 && fclose(out) == 0);
+    if (!strstr(page, table)) {
+        fputs(table, stderr);
+        fail_msg("coord/HOST.md lacks the table above");
+    }
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup(name, set_up_patch)
+    const struct CMUnitTest tests[] = {
+        TEST(a_version_that_was_given_up_is_not_started),
+        TEST(a_late_rollback_returns_without_a_trial),
+        TEST(a_further_version_takes_back_a_rollback),
+        TEST(a_fix_becomes_the_previous_version_before_it_has_passed),
+        TEST(nothing_returns_after_a_switch),
+        TEST(the_page_has_the_table),
+    };
+#undef TEST
+    return cmocka_run_group_tests_name("life", tests, NULL, NULL);
+}
