@@ -11,7 +11,7 @@
  *
  * Example: a turn asks for a START after a kill of the agent, but its version was given up before. The table answers with RESTORE.
  *
- *   L1 a version that was given up is not started.
+ *   L1 a turn's START does not start a version that is returning.
  *   L2 no rollback leads back over a switch at a height.
  *
  * Nothing here reads a clock or a file. */
@@ -63,7 +63,7 @@ struct life_sight {
     bool runs_commands; /* the operator's commands install versions */
     bool has_restore_command;
     bool is_version_of_switch; /* the record's version is the one of the latest switch */
-    /* The rest is needed only for a turn's request, and while no step is in progress. */
+    /* Only life_judge_request(), life_judge_rest() and their events read the rest. For the others it can be zero. */
     const char *backup; /* of the previous version's data */
     /* A driver can have several names for one version, so it answers these two. */
     bool is_previous_installed, is_version_installed;

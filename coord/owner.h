@@ -69,8 +69,8 @@ struct owner_change {
     enum owner_step step; /* OWNER_NO_STEP between two of them */
     uint32_t steps_left;  /* a bit for each step that has not begun */
     bool is_interrupted;
-    enum life_event
-        event; /* that a turn's step is for the version; the caller passes it to life_take_event() */
+    /* What a turn's step means for the version. The caller passes it to life_take_event(). */
+    enum life_event event;
 };
 
 struct owner_record {

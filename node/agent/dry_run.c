@@ -35,6 +35,21 @@ struct dry_run {
 
 /* --- the owner's steps --- */
 
+/* Has the preview see the versions as they would be once the request is accepted. */
+static void aim_preview(struct dry_run *run)
+{
+    const struct agent_request *request = &run->request;
+    struct life_sight *sight = &run->preview.versions;
+    *sight = guard_gather_life_sight(run->agent);
+    sight->target = request->target;
+    if (request->takes_way_back && request->restore)
+        sight->previous = run->agent->owner.life.way_back.previous;
+    sight->is_reboot = request->question != ASK_PAUSE;
+    if (request->question == ASK_REBOOT)
+        (void)life_note_request(&run->preview.record.life, request->takes_way_back,
+                                *request->target != '\0', request->restore);
+}
+
 static bool is_new_version(const struct dry_run *run)
 {
     const struct agent_request *request = &run->request;
@@ -165,6 +180,7 @@ static void describe_arming(struct dry_run *run)
 {
     struct dry_run restart = *run;
     restart.request = (struct agent_request){.question = ASK_REBOOT};
+    aim_preview(&restart);
     describe_action(run->steps, "setting", "write halt-height = %" PRId64 " into app.toml",
                     run->request.height);
     preview_add_turn(&restart.preview, STEP_STOP);
@@ -310,19 +326,6 @@ static void add_versions(const struct dry_run *run, json_t *answer)
     json_set(answer, "old_version", json_some(old));
     json_set(answer, "new_version", json_some(next));
     json_set(answer, "reported_version", json_some(sight_get_version(run->agent)));
-}
-
-/* Has the preview see the versions as they would be once the request is accepted. */
-static void aim_preview(struct dry_run *run)
-{
-    const struct agent_request *request = &run->request;
-    struct life_sight *sight = &run->preview.versions;
-    *sight = guard_gather_life_sight(run->agent);
-    sight->target = request->target;
-    sight->is_reboot = request->question != ASK_PAUSE;
-    if (request->question == ASK_REBOOT)
-        (void)life_note_request(&run->preview.record.life, request->takes_way_back,
-                                *request->target != '\0', request->restore);
 }
 
 static json_t *build_answer(const struct agent *agent, const struct agent_request *request)

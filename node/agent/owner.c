@@ -54,16 +54,12 @@ static void leave_version_to_plan(struct agent *agent)
         agent_say(agent, LEVEL_BROKEN, "%s", fault.text);
 }
 
-/* Records what the step means for the version, and begins it. Returns false if that cannot be recorded. */
-static bool begin_turn_step(struct agent *agent, enum coord_step_kind step, struct fault *fault)
+/* Records what the step means for the version, and begins it. */
+static void begin_turn_step(struct agent *agent, enum coord_step_kind step)
 {
     struct agent_node *node = &agent->node;
     const struct owner_change doing = agent->owner.doing;
-    const struct way_back *way = &agent->owner.life.way_back;
     uint32_t attempts = agent->core.memory.attempts;
-    if (life_takes_way_back(doing.event) &&
-        !runtime_recall_way_back(agent->runtime, way->previous, way->backup))
-        return fault_set(fault, "nothing was done: the backup to restore cannot be noted");
     guard_take_event(agent, doing.event);
     if (step == STEP_REINIT || step == STEP_RESTORE)
         guard_forget_failure_cause(agent);
@@ -83,7 +79,6 @@ static bool begin_turn_step(struct agent *agent, enum coord_step_kind step, stru
         wake_set(node->wake, LAST_SIGNATURE_MS);
     else
         runtime_step(agent->runtime, step);
-    return true;
 }
 
 /* --- a step that changes no version --- */
@@ -164,7 +159,6 @@ static void begin_step(struct agent *agent)
     const struct owner_change doing = agent->owner.doing;
     enum coord_step_kind step = owner_get_driver_step(doing.step);
     struct fault fault;
-    bool has_begun = true;
     agent->node.step = step;
     agent->node.step_ms = zclock_mono();
     agent->node.facts.must_not_sign = guard_signs_elsewhere(agent);
@@ -173,12 +167,10 @@ static void begin_step(struct agent *agent)
     if (step == STEP_NONE)
         upgrade_begin_work(agent);
     else if (doing.cause == CAUSE_TURN)
-        has_begun = begin_turn_step(agent, step, &fault);
+        begin_turn_step(agent, step);
     else if (doing.cause == CAUSE_RESTART || doing.cause == CAUSE_SETTING)
         begin_restart_step(agent, step);
-    else
-        has_begun = begin_upgrade_step(agent, step, &fault);
-    if (!has_begun)
+    else if (!begin_upgrade_step(agent, step, &fault))
         agent_end_step(agent, false, fault.text);
 }
 
@@ -255,12 +247,22 @@ static bool end_outdated_requests(struct agent *agent)
     return true;
 }
 
-/* Adds the versions for a turn that asks for a step. Before an installation, its request is checked against what has happened since. */
+/* Returns whether the owner would now begin a turn's installation. It asks a copy of the record, without the versions. */
+static bool is_install_next(const struct agent *agent, const struct owner_sight *sight)
+{
+    struct owner_record record = agent->owner;
+    record.life = (struct life){.stage = LIFE_PROVEN};
+    return owner_decide(&record, sight).verb == OWNER_BEGIN && record.doing.cause == CAUSE_TURN &&
+           record.doing.goal == WANT_INSTALL;
+}
+
+/* Adds the versions for a turn that asks for a step. Just before an installation, this first brings the request's target and way
+ * back up to date. */
 static void add_versions(struct agent *agent, struct owner_sight *sight)
 {
-    if (sight->turn_step == STEP_REINIT && agent->owner.doing.cause == CAUSE_NONE) {
+    if (is_install_next(agent, sight)) {
         leave_version_to_plan(agent);
-        guard_check_way_back(agent);
+        guard_recall_way_back(agent);
     }
     sight->versions = guard_gather_life_sight(agent);
 }
@@ -279,9 +281,9 @@ static struct owner_sight gather_sight(struct agent *agent)
                                 .signs_elsewhere = guard_signs_elsewhere(agent),
                                 .is_second_signer = is_kill_due(agent)};
     upgrade_add_sight(agent, &sight);
+    sight.runs = (sight.is_in_maintenance || sight.is_stuck) && guard_is_node_seen_running(agent);
     if (agent->owner.wanted[CAUSE_TURN] != WANT_NOTHING)
         add_versions(agent, &sight);
-    sight.runs = (sight.is_in_maintenance || sight.is_stuck) && guard_is_node_seen_running(agent);
     return sight;
 }
 

@@ -277,18 +277,22 @@ bool guard_is_validator_paused(const struct agent *agent);
 
 /* Returns the part of the sight that says which versions there are. */
 struct life_sight guard_gather_versions(const struct agent *agent);
-/* Returns all of it. */
+/* Returns the whole sight, with the turn, the trial and the chain. */
 struct life_sight guard_gather_life_sight(const struct agent *agent);
 
 /* Passes an event to the life of the version, keeps the budget in line, and saves the record. */
 void guard_take_event(struct agent *agent, enum life_event event);
-/* Do the same for an upgrade that installs its version, for a driver's step that has succeeded, and for what is seen while no step is in progress. */
+/* Passes on that an upgrade installs its version. Nothing is rolled back from then on, until a turn installs a version that the
+ * agent can name. */
 void guard_note_switch(struct agent *agent);
+/* Passes on that a driver's step has succeeded. */
 void guard_note_success(struct agent *agent, enum coord_step_kind step);
+/* Passes on what has happened to the version while no step was in progress, such as the end of its trial. */
 void guard_note_rest(struct agent *agent);
 
-/* Lets a queued `stagger rollback --restore` keep the present data if its backup is gone, and says so. */
-void guard_check_way_back(struct agent *agent);
+/* Gives the runtime the previous version and the backup that a queued `stagger rollback --restore` needs. If that fails, it says
+ * so, and the rollback keeps the present data. */
+void guard_recall_way_back(struct agent *agent);
 /* Reads what a backup has recorded of the node. Returns false if there is no such backup. */
 bool guard_read_backup(const struct agent *agent, const char *name, struct backup_node *node);
 bool guard_is_patch_on_trial(const struct agent *agent);

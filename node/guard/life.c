@@ -89,15 +89,17 @@ bool guard_read_backup(const struct agent *agent, const char *name, struct backu
     return true;
 }
 
-void guard_check_way_back(struct agent *agent)
+void guard_recall_way_back(struct agent *agent)
 {
     struct life *life = &agent->owner.life;
+    const struct way_back *way = &life->way_back;
     struct backup_node node;
     if (!life->wants_return || !guard_is_way_back_queued(agent) ||
-        guard_read_backup(agent, life->way_back.backup, &node))
+        (guard_read_backup(agent, way->backup, &node) &&
+         runtime_recall_way_back(agent->runtime, way->previous, way->backup)))
         return;
     agent_say(agent, LEVEL_UNUSUAL, "%s cannot be restored any more: the present data stay",
-              life->way_back.backup);
+              way->backup);
     life->wants_return = false;
 }
 

@@ -115,7 +115,8 @@ static void update_runtime_facts(struct agent *agent)
     const struct life *life = &agent->owner.life;
     const struct way_back *way = &life->way_back;
     bool is_taken = way->stage == WAY_BACK_TAKEN || way->stage == WAY_BACK_RESTORING;
-    text_fit(agent->node.facts.older_backup, sizeof way->backup, "%s", is_taken ? way->backup : "");
+    text_fit(agent->node.facts.older_backup, sizeof agent->node.facts.older_backup, "%s",
+             is_taken ? way->backup : "");
     agent->node.facts.trial = life->stage >= LIFE_ON_TRIAL;
     text_fit(agent->node.facts.on_trial, sizeof life->version, "%s",
              agent->node.facts.trial ? life->version : "");

@@ -124,8 +124,7 @@ static void nothing_returns_after_a_switch(void **state)
 
 /* --- the page --- */
 
-static const char *const stage_names[] = {"proven", "requested", "on trial", "returning",
-                                          "the same"};
+static const char *const stage_names[] = {"proven", "requested", "on trial", "returning", "stays"};
 static const char *const step_names[] = {[STEP_NONE] = "none",
                                          [STEP_STOP] = "stop",
                                          [STEP_REINIT] = "install",
@@ -140,9 +139,10 @@ static const char *const event_names[LIFE_EVENT_COUNT] = {
     [LIFE_INSTALL] = "the turn installs its version",
     [LIFE_INSTALL_ON_OLDER_DATA] = "the turn installs a version in place of one that is given up",
     [LIFE_TAKE_WAY_BACK] = "`rollback --restore` undoes a patch that has passed",
-    [LIFE_TAKE_UNNAMED_WAY_BACK] = "the same, and only your commands know the previous version",
-    [LIFE_GIVE_UP] = "the version fails, or you undo it",
-    [LIFE_GIVE_UP_TOO_LATE] = "the same, but a rollback could cross an upgrade",
+    [LIFE_TAKE_UNNAMED_WAY_BACK] =
+        "`rollback --restore` does that, and only your commands know the previous version",
+    [LIFE_GIVE_UP] = "the version fails, you undo it, or a restart comes during its rollback",
+    [LIFE_GIVE_UP_TOO_LATE] = "the version is given up, but a rollback could cross an upgrade",
     [LIFE_REPLACED_BY_HAND] = "you have installed a further version by hand",
     [LIFE_START] = "the turn starts the node",
     [LIFE_IS_INSTALLED] = "a new version has been installed",

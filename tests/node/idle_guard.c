@@ -12,7 +12,7 @@ struct life_sight guard_gather_life_sight(const struct agent *a)
     return (struct life_sight){.installed = "", .previous = "", .target = "", .backup = ""};
 }
 
-void guard_check_way_back(struct agent *a)
+void guard_recall_way_back(struct agent *a)
 {
     (void)a;
 }
@@ -20,12 +20,6 @@ void guard_check_way_back(struct agent *a)
 bool guard_has_reached_upgrade(const struct agent *a)
 {
     (void)a;
-    return false;
-}
-
-bool runtime_recall_way_back(struct runtime *r, const char *previous, const char *backup)
-{
-    (void)r, (void)previous, (void)backup;
     return false;
 }
 
