@@ -38,8 +38,8 @@ class PlannedWork(unittest.TestCase):
         agent.start().until(lambda status: status.get("signing"), "it signs")
         net.next_blocks(5)
         (home / "slow").touch()
-        for words, steps in ((("reboot", "--to", "patch", "--end-maintenance"), ["stopping the node", "installing patch"]),
-                             (("rollback", "--end-maintenance"), ["stopping the node", "restoring the previous version"]),
+        for words, steps in ((("reboot", "--to", "patch", "--end-maintenance"), ["installing patch"]),
+                             (("rollback", "--end-maintenance"), ["restoring the previous version"]),
                              (("unpause",), [])):
             self.wait_for(agent, "pause", "--force", "--reason", "work")  # the young chain has no draw yet
             self.assertEqual(self.wait_for(agent, *words)[:-1], steps + RETURN)
