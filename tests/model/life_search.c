@@ -111,7 +111,8 @@ static void begin_step(struct host *host)
     take_event(host, doing->event);
     if (doing->cause == CAUSE_HEIGHT && doing->step == OWNER_INSTALL) {
         take_event(host, LIFE_SWITCH);
-        host->given_up = NO_VERSION; /* its data have reached the height, and the upgrade needs them */
+        host->given_up =
+            NO_VERSION; /* its data have reached the height, and the upgrade needs them */
     }
     if (life->stage == LIFE_RETURNING && host->installed != host->previous &&
         (was_on_trial || life_takes_way_back(doing->event)))
