@@ -302,6 +302,7 @@ async def insist_on_maintenance(host: Host, seconds: float) -> None:
 
 async def run_drill(host: Host, seconds: float) -> None:
     """Two patches, a rollback and a maintenance in quick succession. Each start takes so many seconds."""
+    host.patience_s *= 2  # in a group, a patch waits for the members' trial, and then for their slots
     for behaviour, rest_s in (("starts slowly", 360), ("migrates", 10)):  # the first passes its trial, so the rollback leads to it
         target = host.stage(host.create_version({"behaviour": behaviour, "seconds": seconds}))
         patch = await host.type(f"stagger reboot --to {target} --expected 2m --wait")

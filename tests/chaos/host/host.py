@@ -107,6 +107,7 @@ class Host:
         self.hands = asyncio.Lock()  # the operator does one piece of manual work at a time
         self.planning = asyncio.Lock()  # and announces one height at a time
         self.running_commands: list[Process] = []
+        self.patience_s = COMMAND_PATIENCE_S  # of the operator, with a command that waits
         self.snapshots = 0
         self.members: list[Member] = []
         self.hooks = Hooks(self.puppets, recorder)
@@ -337,7 +338,7 @@ class Host:
             words = ["/bin/sh", "-c", line if re.search(r"[;&|]", line) else f"exec {line}"]
             process = self.processes.spawn(words, output.writer, {ACTOR_VARIABLE: Actor.OPERATOR.value})
             self.running_commands.append(process)
-            timer = asyncio.get_running_loop().call_later(COMMAND_PATIENCE_S, process.send, signal.SIGINT)
+            timer = asyncio.get_running_loop().call_later(self.patience_s, process.send, signal.SIGINT)
             try:
                 command.status = await process.wait()
             finally:
