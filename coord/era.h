@@ -19,6 +19,12 @@
 #include <stdint.h>
 
 #define ERA_VERSIONS_MAX 32
+#define HEIGHT_NAME_MAX 200 /* of an upgrade, with its terminator */
+
+struct height_plan {
+    char name[HEIGHT_NAME_MAX];
+    uint64_t height; /* 0: there is none */
+};
 
 /* The versions that have followed the chain here, the latest first. All zero is an empty list. */
 struct era_versions {

@@ -6,10 +6,12 @@
 #include <string.h>
 
 #define PROVEN (1u << LIFE_PROVEN)
+#define FINAL (1u << LIFE_FINAL)
 #define REQUESTED (1u << LIFE_REQUESTED)
 #define ON_TRIAL (1u << LIFE_ON_TRIAL)
 #define RETURNING (1u << LIFE_RETURNING)
-#define ANY (PROVEN | REQUESTED | ON_TRIAL | RETURNING)
+#define CHANGING (REQUESTED | ON_TRIAL | RETURNING)
+#define ANY (PROVEN | FINAL | CHANGING)
 #define STAYS LIFE_STAGE_COUNT
 
 /* --- questions about the versions --- */
@@ -38,10 +40,22 @@ bool life_is_way_back_queued(const struct life *life, const char *target, bool i
            strcmp(target, way->previous) == 0;
 }
 
-bool life_is_way_back_on_trial(const struct life *life)
+static bool is_way_back_on_trial(const struct life *life)
 {
     return life->way_back.stage == WAY_BACK_TAKEN && life->stage == LIFE_ON_TRIAL &&
            *life->version && strcmp(life->version, life->way_back.previous) == 0;
+}
+
+const char *life_get_older_backup(const struct life *life)
+{
+    const struct way_back *way = &life->way_back;
+    return way->stage == WAY_BACK_TAKEN || way->stage == WAY_BACK_RESTORING ? way->backup : "";
+}
+
+bool life_is_about(const struct life *life, const struct height_plan *plan)
+{
+    return plan->height > 0 && life->upgrade.height == plan->height &&
+           strcmp(life->upgrade.name, plan->name) == 0;
 }
 
 static bool is_target_previous(const struct life_sight *sight)
@@ -91,7 +105,8 @@ static enum life_event judge_stop(const struct life *life, const struct life_sig
 {
     if (!sight->is_reboot)
         return LIFE_STOP_FOR_WORK;
-    if (is_superseded(life, sight))
+    if (is_superseded(life, sight) ||
+        (life->stage == LIFE_FINAL && !life_owes_install(life) && *sight->target))
         return LIFE_STOP_FOR_SUCCESSOR;
     return is_third_version(life, sight) ? LIFE_STOP_FOR_REPLACEMENT : LIFE_STOP_FOR_CHANGE;
 }
@@ -130,7 +145,8 @@ static enum life_event judge_rollback(const struct life *life, const struct life
         life->stage == LIFE_ON_TRIAL && sight->has_turn_failed && !life->wants_return;
     bool might_cross = is_automatic && (life->has_started || !*sight->previous) &&
                        (sight->was_upgrade_due || sight->has_reached_upgrade);
-    return life->has_switched || might_cross ? LIFE_GIVE_UP_TOO_LATE : LIFE_GIVE_UP;
+    bool is_final = life->has_switched || life->stage == LIFE_FINAL;
+    return is_final || might_cross ? LIFE_GIVE_UP_TOO_LATE : LIFE_GIVE_UP;
 }
 
 enum life_event life_judge_request(const struct life *life, const struct life_sight *sight,
@@ -150,7 +166,11 @@ enum life_event life_judge_success(const struct life *life, const struct life_si
     if (life->stage == LIFE_RETURNING &&
         (step == STEP_RESTORE || (step == STEP_REINIT && is_target_previous(sight))))
         return LIFE_PREVIOUS_IS_BACK;
-    return step == STEP_REINIT && life->stage >= LIFE_ON_TRIAL ? LIFE_IS_INSTALLED : LIFE_NO_EVENT;
+    if (life->stage == LIFE_FINAL && step == STEP_START)
+        return LIFE_HAS_STARTED;
+    if (life->stage == LIFE_FINAL && step == STEP_REINIT && life->owed == STEP_REINIT)
+        return LIFE_UPGRADE_IS_INSTALLED;
+    return step == STEP_REINIT && life_keeps_previous(life) ? LIFE_IS_INSTALLED : LIFE_NO_EVENT;
 }
 
 enum life_event life_judge_rest(const struct life *life, const struct life_sight *sight)
@@ -164,6 +184,40 @@ enum life_event life_judge_rest(const struct life *life, const struct life_sight
     if (sight->is_in_maintenance)
         return *sight->previous && !sight->leads_back ? LIFE_RESTORED_BY_HAND : LIFE_NO_EVENT;
     return sight->runs ? LIFE_ROLLBACK_IS_DROPPED : LIFE_NO_EVENT;
+}
+
+static enum life_undo judge_way_back(const struct life *life, const struct life_sight *sight,
+                                     const struct life_wish *wish)
+{
+    const struct way_back *way = &life->way_back;
+    if (way->stage == WAY_BACK_CLOSED || way->era != sight->era || life->has_switched ||
+        wish->is_obsolete)
+        return UNDO_NOT_ACROSS_UPGRADE;
+    if (way->stage == WAY_BACK_USED)
+        return UNDO_NOT_TWICE;
+    if (way->stage == WAY_BACK_NONE ||
+        (*sight->installed && strcmp(sight->installed, way->patch) != 0))
+        return UNDO_NOT_WITHOUT_PATCH;
+    if (strcmp(way->previous, way->patch) == 0)
+        return UNDO_NOT_IN_PLACE;
+    if (!*way->previous && !(wish->wants_data && wish->can_restore))
+        return UNDO_NOT_WITHOUT_NAME;
+    return wish->wants_data && !wish->has_backup ? UNDO_NOT_WITHOUT_BACKUP : UNDO_PATCH;
+}
+
+enum life_undo life_judge_undo(const struct life *life, const struct life_sight *sight,
+                               const struct life_wish *wish)
+{
+    if (wish->is_at_upgrade || (life->stage == LIFE_ON_TRIAL &&
+                                life_has_other_version(life, sight) && sight->has_reached_upgrade))
+        return UNDO_NOT_ACROSS_UPGRADE;
+    if (life->stage == LIFE_RETURNING || (life->wants_return && wish->is_in_turn))
+        return UNDO_IS_UNDER_WAY;
+    if (is_way_back_on_trial(life))
+        return UNDO_NOT_TWICE;
+    if (life_is_patch_on_trial(life, sight))
+        return UNDO_TRIAL;
+    return wish->is_other_queued ? UNDO_NOT_BEFORE_REQUEST : judge_way_back(life, sight, wish);
 }
 
 /* --- the way back --- */
@@ -192,7 +246,7 @@ static void keep_patch(struct life *life, const struct life_sight *sight)
     const struct way_back way =
         describe_way_back(life, sight, is_upgrade ? WAY_BACK_CLOSED : WAY_BACK_OPEN);
     bool is_repeated = !*sight->previous && strcmp(way.patch, way.previous) == 0;
-    if (life_is_way_back_on_trial(life))
+    if (is_way_back_on_trial(life))
         life->way_back.stage = WAY_BACK_USED;
     else if (life_is_patch_on_trial(life, sight) && !is_repeated)
         life->way_back = way;
@@ -201,7 +255,7 @@ static void keep_patch(struct life *life, const struct life_sight *sight)
 /* Notes that the patch on trial is undone. A rollback gives up what is installed, unless that is the previous version already. */
 static void give_up_trial(struct life *life, const struct life_sight *sight)
 {
-    if (life_is_patch_on_trial(life, sight) && !life_is_way_back_on_trial(life) &&
+    if (life_is_patch_on_trial(life, sight) && !is_way_back_on_trial(life) &&
         life->way_back.stage != WAY_BACK_RESTORING)
         life->way_back = describe_way_back(life, sight, WAY_BACK_USED);
     if (!sight->is_previous_installed)
@@ -229,7 +283,7 @@ static void close_way_back(struct life *life, const struct life_sight *sight)
 {
     (void)sight;
     life->has_switched = true;
-    life->wants_return &= life->stage == LIFE_REQUESTED;
+    life->wants_return = false;
     life->way_back = (struct way_back){.stage = WAY_BACK_CLOSED};
 }
 
@@ -268,15 +322,78 @@ static void note_start(struct life *life, const struct life_sight *sight)
     life->has_started = true;
 }
 
+/* --- an upgrade at a height --- */
+
+static void note_upgrade(struct life *life, const struct life_sight *sight)
+{
+    life->upgrade = sight->upgrade.plan;
+    life->is_upgraded = false;
+    life->fingerprint = 0;
+}
+
+/* Notes that the upgrade's version is to be installed, or installed again. If that has changed, the operator has brought it after
+ * the one that he has named, which is forgotten. */
+static void begin_switch(struct life *life, const struct life_sight *sight)
+{
+    uint64_t fingerprint = sight->upgrade.fingerprint;
+    bool is_first = life->stage != LIFE_FINAL || !life_is_about(life, &sight->upgrade.plan);
+    bool was_tried = life->is_upgraded || life->owed == STEP_REINIT;
+    if (is_first)
+        note_upgrade(life, sight);
+    if (is_first || (was_tried && fingerprint > 0 && fingerprint != life->fingerprint))
+        life->version[0] = '\0';
+    if (is_first || life->owed != STEP_REINIT)
+        life->owed = STEP_STOP;
+    if (fingerprint > 0)
+        life->fingerprint = fingerprint;
+    if (sight->upgrade.named)
+        snprintf(life->version, sizeof life->version, "%s", sight->upgrade.named);
+    close_way_back(life, sight);
+}
+
+static void begin_upgrade_install(struct life *life, const struct life_sight *sight)
+{
+    life->owed = STEP_REINIT;
+    close_way_back(life, sight);
+}
+
+/* The operator can have named a further version meanwhile. */
+static void finish_upgrade_install(struct life *life, const struct life_sight *sight)
+{
+    life->is_upgraded = true;
+    life->has_started = false;
+    life->owed =
+        *life->version && strcmp(life->version, sight->target) != 0 ? STEP_STOP : STEP_NONE;
+}
+
+/* Notes an upgrade that needs no further step: its version is there, or the node has passed it. */
+static void adopt_upgrade(struct life *life, const struct life_sight *sight)
+{
+    if (life->stage == LIFE_PROVEN)
+        life->version[0] = '\0';
+    life->upgrade = sight->upgrade.plan;
+    life->fingerprint = sight->upgrade.fingerprint;
+    life->past_ns = sight->upgrade.asked_ns;
+    life->is_upgraded = life->has_started = true;
+    life->owed = STEP_NONE;
+}
+
+static void drop_switch(struct life *life, const struct life_sight *sight)
+{
+    (void)sight;
+    life->upgrade.height = 0;
+}
+
 /* --- the table --- */
 
 const struct life_row life_table[] = {
     {ANY, LIFE_STOP_FOR_WORK, STAYS, STEP_STOP, NULL},
     {PROVEN, LIFE_STOP_FOR_CHANGE, LIFE_REQUESTED, STEP_STOP, NULL},
-    {REQUESTED | ON_TRIAL | RETURNING, LIFE_STOP_FOR_CHANGE, STAYS, STEP_STOP, NULL},
-    {ON_TRIAL, LIFE_STOP_FOR_SUCCESSOR, LIFE_REQUESTED, STEP_STOP, keep_patch},
+    {FINAL | CHANGING, LIFE_STOP_FOR_CHANGE, STAYS, STEP_STOP, NULL},
+    {FINAL | ON_TRIAL, LIFE_STOP_FOR_SUCCESSOR, LIFE_REQUESTED, STEP_STOP, keep_patch},
     {ON_TRIAL, LIFE_STOP_FOR_REPLACEMENT, STAYS, STEP_STOP, NULL},
     {PROVEN | REQUESTED | ON_TRIAL, LIFE_INSTALL, LIFE_ON_TRIAL, STEP_REINIT, name_version},
+    {FINAL, LIFE_INSTALL, STAYS, STEP_REINIT, NULL},
     {ON_TRIAL, LIFE_INSTALL_ON_OLDER_DATA, LIFE_RETURNING, STEP_REINIT, give_up_trial},
     {RETURNING, LIFE_INSTALL_ON_OLDER_DATA, STAYS, STEP_REINIT, NULL},
     {ANY, LIFE_TAKE_WAY_BACK, LIFE_RETURNING, STEP_REINIT, take_way_back},
@@ -285,7 +402,7 @@ const struct life_row life_table[] = {
     {PROVEN | REQUESTED | RETURNING, LIFE_GIVE_UP, LIFE_RETURNING, STEP_RESTORE, NULL},
     {ANY, LIFE_GIVE_UP_TOO_LATE, STAYS, STEP_START, NULL},
     {RETURNING, LIFE_REPLACED_BY_HAND, LIFE_PROVEN, STEP_START, close_way_back},
-    {PROVEN | REQUESTED, LIFE_START, STAYS, STEP_START, NULL},
+    {PROVEN | FINAL | REQUESTED, LIFE_START, STAYS, STEP_START, NULL},
     {ON_TRIAL, LIFE_START, STAYS, STEP_START, note_start},
     {RETURNING, LIFE_START, STAYS, STEP_RESTORE, NULL},
     {ON_TRIAL, LIFE_IS_INSTALLED, STAYS, STEP_NONE, note_installed},
@@ -295,8 +412,20 @@ const struct life_row life_table[] = {
     {ON_TRIAL, LIFE_PASSES, LIFE_PROVEN, STEP_NONE, keep_patch},
     {RETURNING, LIFE_RESTORED_BY_HAND, LIFE_PROVEN, STEP_NONE, NULL},
     {RETURNING, LIFE_ROLLBACK_IS_DROPPED, LIFE_ON_TRIAL, STEP_NONE, NULL},
-    {ANY, LIFE_SWITCH, LIFE_PROVEN, STEP_NONE, close_way_back},
-    {ANY, LIFE_OVERTAKEN, LIFE_PROVEN, STEP_NONE, NULL},
+    {CHANGING, LIFE_OVERTAKEN, LIFE_PROVEN, STEP_NONE, NULL},
+    {PROVEN | CHANGING, LIFE_UPGRADE_IS_NEEDED, STAYS, STEP_NONE, note_upgrade},
+    {FINAL, LIFE_UPGRADE_IS_NEEDED, LIFE_PROVEN, STEP_NONE, note_upgrade},
+    {ANY, LIFE_VERSION_IS_BROUGHT, LIFE_FINAL, STEP_NONE, begin_switch},
+    {ANY, LIFE_STOP_FOR_UPGRADE, LIFE_FINAL, STEP_STOP, begin_switch},
+    {ANY, LIFE_SWITCH, LIFE_FINAL, STEP_REINIT, begin_upgrade_install},
+    {ANY, LIFE_UPGRADE_IS_INSTALLED, LIFE_FINAL, STEP_NONE, finish_upgrade_install},
+    {PROVEN | FINAL, LIFE_UPGRADE_IS_FOUND, LIFE_FINAL, STEP_NONE, adopt_upgrade},
+    {CHANGING, LIFE_UPGRADE_IS_FOUND, STAYS, STEP_NONE, adopt_upgrade},
+    {FINAL, LIFE_HAS_STARTED, STAYS, STEP_NONE, note_start},
+    {PROVEN | FINAL, LIFE_UPGRADE_IS_OVER, LIFE_PROVEN, STEP_NONE, adopt_upgrade},
+    {CHANGING, LIFE_UPGRADE_IS_OVER, STAYS, STEP_NONE, adopt_upgrade},
+    {ANY, LIFE_SWITCH_IS_DROPPED, LIFE_PROVEN, STEP_NONE, drop_switch},
+    {ANY, LIFE_LAUNCH, LIFE_PROVEN, STEP_REINIT, close_way_back},
     {ANY, LIFE_NO_EVENT, STAYS, STEP_NONE, NULL},
 };
 

@@ -1,9 +1,10 @@
-/* The life of a version that a turn installs. One table decides each of its steps, and each rollback; HOST.md prints that table.
+/* The life of a version. One table decides each of its steps, and this file each rollback; HOST.md prints that table.
  *
  *              stop               install              give up
  *     PROVEN --------> REQUESTED ---------> ON_TRIAL ----------> RETURNING
- *        ^                                     | it passes           | the previous version is back
- *        +-------------------------------------+---------------------+
+ *      ^  ^                                    | it passes           | the previous version is back
+ *      |  +------------------------------------+---------------------+
+ *      +-- it works -- FINAL <-- an upgrade's height comes, in any stage
  *
  * A life_judge_*() function turns what is asked for or seen into an event. The table has the next stage for that event, and the step
  * that the driver runs. The owner of the node (owner.h) runs that step and no other. The caller then passes the event to
@@ -13,18 +14,22 @@
  *
  *   L1 a turn's START does not start a version that is returning.
  *   L2 no rollback leads back over a switch at a height.
+ *   L3 a switch that has stopped the node owes it an installation and a start, however often the agent is killed.
+ *   L4 an upgrade gets one backup: a later one could hold data that its version has touched, and push the first one out.
  *
  * Nothing here reads a clock or a file. */
 #ifndef STAGGER_COORD_LIFE_H
 #define STAGGER_COORD_LIFE_H
 
+#include "coord/era.h"
 #include "coord/request.h"
 
 #define LIFE_BACKUP_MAX 80 /* of a backup's name, with its terminator */
 
 enum life_stage {
     LIFE_PROVEN,    /* no change is in progress */
-    LIFE_REQUESTED, /* the node is stopped for a change */
+    LIFE_FINAL,     /* an upgrade at a height has the node, and its version has not worked yet */
+    LIFE_REQUESTED, /* a turn has stopped the node for a change */
     LIFE_ON_TRIAL,  /* the new version is there, or a part of it */
     LIFE_RETURNING, /* it is given up, and the previous one is not back yet */
     LIFE_STAGE_COUNT,
@@ -49,11 +54,25 @@ struct way_back {
 /* The record. It outlasts turns, maintenances and the agent. All zero is a node that the agent has never changed. */
 struct life {
     enum life_stage stage;
-    char version[REQUEST_VERSION_MAX]; /* "" for a plain restart */
+    char version[REQUEST_VERSION_MAX]; /* "": a restart, or the upgrade's own version */
     bool has_started;                  /* the node has been started since the change began */
     bool wants_return; /* the operator has asked for the previous version, with its data */
     bool has_switched; /* the latest version that the agent knows of was installed at a height */
     struct way_back way_back;
+    /* The latest upgrade at a height that the node has needed. */
+    struct height_plan upgrade;
+    bool is_upgraded;          /* a version is installed for it, or the node has passed it */
+    enum coord_step_kind owed; /* STEP_STOP, then STEP_REINIT, then nothing but a start */
+    uint64_t fingerprint;      /* of the upgrade's own version, when it was last installed */
+    int64_t past_ns;           /* for era_is_upgrade_repeated() */
+};
+
+/* The upgrade that an event is about. */
+struct life_upgrade {
+    struct height_plan plan;
+    uint64_t fingerprint; /* of its version; 0: unknown */
+    int64_t asked_ns;     /* when the node's upgrade-info.json was written */
+    const char *named;    /* the version that the operator wants in its place */
 };
 
 struct life_sight {
@@ -63,7 +82,8 @@ struct life_sight {
     bool runs_commands; /* the operator's commands install versions */
     bool has_restore_command;
     bool is_version_of_switch; /* the record's version is the one of the latest switch */
-    /* Only life_judge_request(), life_judge_rest() and their events read the rest. For the others it can be zero. */
+    struct life_upgrade upgrade;
+    /* Only the judges of requests and of a rest read the following, and their events. For the others it can be zero. */
     const char *backup; /* of the previous version's data */
     /* A driver can have several names for one version, so it answers these two. */
     bool is_previous_installed, is_version_installed;
@@ -105,10 +125,42 @@ enum life_event {
     LIFE_PASSES,
     LIFE_RESTORED_BY_HAND,
     LIFE_ROLLBACK_IS_DROPPED,
-    /* An upgrade comes. */
-    LIFE_SWITCH,
     LIFE_OVERTAKEN, /* after LIFE_GIVE_UP_TOO_LATE, the node has been started as it is */
+    /* An upgrade comes. */
+    LIFE_UPGRADE_IS_NEEDED, /* and the node's upgrade-info.json does not say so */
+    LIFE_VERSION_IS_BROUGHT,
+    LIFE_STOP_FOR_UPGRADE,
+    LIFE_SWITCH,
+    LIFE_UPGRADE_IS_INSTALLED,
+    LIFE_UPGRADE_IS_FOUND, /* its version is installed, and the record does not say so */
+    LIFE_HAS_STARTED,
+    LIFE_UPGRADE_IS_OVER,
+    LIFE_SWITCH_IS_DROPPED,
+    LIFE_LAUNCH, /* the ladder installs an attempt's version */
     LIFE_EVENT_COUNT,
+};
+
+/* What `stagger rollback` leads to. */
+enum life_undo {
+    UNDO_TRIAL, /* the version on trial is given up */
+    UNDO_PATCH, /* a turn takes the way back */
+    UNDO_IS_UNDER_WAY,
+    UNDO_NOT_ACROSS_UPGRADE,
+    UNDO_NOT_BEFORE_REQUEST, /* a different version waits for its turn */
+    UNDO_NOT_TWICE,
+    UNDO_NOT_WITHOUT_PATCH,
+    UNDO_NOT_IN_PLACE, /* the patch has replaced the previous version's files */
+    UNDO_NOT_WITHOUT_NAME,
+    UNDO_NOT_WITHOUT_BACKUP,
+};
+
+struct life_wish {
+    bool wants_data;
+    bool is_at_upgrade, is_in_turn;
+    bool is_other_queued;
+    /* These are about the way back. */
+    bool is_obsolete; /* an upgrade has replaced its version */
+    bool has_backup, can_restore;
 };
 
 struct life_row {
@@ -132,6 +184,9 @@ enum life_event life_judge_request(const struct life *life, const struct life_si
 /* Returns what it means that the driver's step has succeeded. */
 enum life_event life_judge_success(const struct life *life, const struct life_sight *sight,
                                    enum coord_step_kind step);
+/* Returns what becomes of the operator's wish to undo the latest patch. */
+enum life_undo life_judge_undo(const struct life *life, const struct life_sight *sight,
+                               const struct life_wish *wish);
 /* Returns what has happened while no step was in progress. */
 enum life_event life_judge_rest(const struct life *life, const struct life_sight *sight);
 
@@ -141,6 +196,39 @@ void life_take_event(struct life *life, const struct life_sight *sight, enum lif
 /* Notes the operator's latest request for a turn, and returns whether that has changed the record. One for a further version takes
  * back a `stagger rollback`. */
 bool life_note_request(struct life *life, bool takes_way_back, bool has_target, bool wants_return);
+
+/* Returns whether a turn's change has begun, and has neither passed nor been undone. */
+static inline bool life_is_changing(const struct life *life)
+{
+    return life->stage >= LIFE_REQUESTED;
+}
+
+/* Returns whether a turn's version is there, and its predecessor is kept for a rollback. */
+static inline bool life_keeps_previous(const struct life *life)
+{
+    return life->stage >= LIFE_ON_TRIAL;
+}
+
+/* Returns whether an upgrade's version is installed, and has not worked yet. */
+static inline bool life_awaits_upgrade(const struct life *life)
+{
+    return life->stage == LIFE_FINAL && life->is_upgraded;
+}
+
+static inline bool life_owes_install(const struct life *life)
+{
+    return life->stage == LIFE_FINAL && life->owed != STEP_NONE;
+}
+
+/* Returns whether what the change has saved of the previous version stays, even if the node is stopped again (L4). */
+static inline bool life_keeps_copies(const struct life *life)
+{
+    return life_keeps_previous(life) || (life->stage == LIFE_FINAL && life->owed == STEP_REINIT);
+}
+
+bool life_is_about(const struct life *life, const struct height_plan *plan);
+/* Returns the backup that a `stagger rollback` after the trial is waiting for, or "". */
+const char *life_get_older_backup(const struct life *life);
 
 static inline bool life_takes_way_back(enum life_event event)
 {
@@ -157,7 +245,6 @@ bool life_has_other_version(const struct life *life, const struct life_sight *si
 bool life_is_patch_on_trial(const struct life *life, const struct life_sight *sight);
 /* Returns whether the turn is the one that `stagger rollback` has asked for after a trial. */
 bool life_is_way_back_queued(const struct life *life, const char *target, bool is_reboot);
-bool life_is_way_back_on_trial(const struct life *life);
 
 /* Returns whether installing the target needs no backup, since that of the trial in progress stays good. */
 bool life_keeps_backup(const struct life *life, const struct life_sight *sight);

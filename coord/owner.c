@@ -112,12 +112,20 @@ static uint32_t list_steps(const struct owner_record *record, const struct owner
         [WANT_INSTALL] = BIT(OWNER_INSTALL),
         [WANT_RESTORE] = BIT(OWNER_RESTORE),
         [WANT_START] = BIT(OWNER_START),
-        [WANT_RESTART] = BIT(OWNER_STOP) | BIT(OWNER_START),
         [WANT_SWITCH] = BIT(OWNER_STOP) | BIT(OWNER_INSTALL) | BIT(OWNER_START),
         [WANT_RELOAD] = BIT(OWNER_STOP) | BIT(OWNER_WRITE_SETTING),
     };
     return goal == WANT_BUILD || goal == WANT_LAUNCH ? list_attempt_steps(record, sight, goal)
                                                      : steps[goal];
+}
+
+/* Returns what the present step of an upgrade means for the life of the version. */
+static enum life_event find_upgrade_event(const struct owner_change *doing)
+{
+    if (doing->step == OWNER_INSTALL)
+        return doing->cause == CAUSE_HEIGHT ? LIFE_SWITCH : LIFE_LAUNCH;
+    bool is_switch = doing->step == OWNER_STOP && doing->cause == CAUSE_HEIGHT;
+    return is_switch ? LIFE_STOP_FOR_UPGRADE : LIFE_NO_EVENT;
 }
 
 static struct owner_action begin_next_step(struct owner_record *record, enum owner_reason reason)
@@ -129,6 +137,8 @@ static struct owner_action begin_next_step(struct owner_record *record, enum own
         doing->step++;
     doing->steps_left &= ~BIT(doing->step);
     doing->is_interrupted = false;
+    if (owner_is_upgrade(doing))
+        doing->event = find_upgrade_event(doing);
     return (struct owner_action){OWNER_BEGIN, reason};
 }
 

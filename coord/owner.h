@@ -41,7 +41,6 @@ enum owner_goal {
     WANT_INSTALL,
     WANT_RESTORE,
     WANT_START,
-    WANT_RESTART,
     WANT_SWITCH, /* to the version of an upgrade at a height */
     WANT_RELOAD, /* the setting is written while the node is down */
     WANT_BUILD,  /* the attempt's data and genesis, next to the node's */
@@ -69,7 +68,7 @@ struct owner_change {
     enum owner_step step; /* OWNER_NO_STEP between two of them */
     uint32_t steps_left;  /* a bit for each step that has not begun */
     bool is_interrupted;
-    /* What a turn's step means for the version. The caller passes it to life_take_event(). */
+    /* What the step means for the version. The caller passes it to life_take_event(). */
     enum life_event event;
 };
 
@@ -96,7 +95,7 @@ enum owner_ladder {
 struct owner_sight {
     /* the node */
     bool runs;
-    bool is_stuck; /* it has halted or crashed, and because of the agent nothing else restarts it */
+    bool is_stuck;      /* it has halted, hangs or has crashed, and nothing else restarts it */
     bool is_starting;   /* the step in progress has changed all that it will, and starts the node */
     bool waits_at_gate; /* it waits for start_decide(), or for another agent of this host */
     /* the turn */

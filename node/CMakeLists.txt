@@ -513,7 +513,6 @@ add_library(stagger_node STATIC
     upgrade/at_height_report.c
     upgrade/steps.c
     upgrade/supervised.c
-    upgrade/switch_record.c
     upgrade/versions.c
     upgrade/attempt.c
     upgrade/attempt_genesis.c
@@ -528,7 +527,6 @@ add_library(stagger_node STATIC
     upgrade/rolling.c
     upgrade/halt.c
     upgrade/confirmed.c
-    upgrade/trial.c
     upgrade/target.c
     upgrade/era.c
     upgrade/binary_groups.c

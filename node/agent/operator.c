@@ -192,52 +192,19 @@ static json_t *obey_reboot(struct agent *agent, const struct agent_request *requ
     return obey(agent, request, REASON_NONE);
 }
 
-static bool is_previous_version(const struct agent *agent, const char *target)
-{
-    return agent->node.facts.trial && *target &&
-           strcmp(target, runtime_previous(agent->runtime)) == 0;
-}
-
-bool agent_names_previous_version(const struct agent *agent, const struct agent_request *request)
-{
-    return is_previous_version(agent, request->target) &&
-           !runtime_is_installed(agent->runtime, request->target);
-}
-
-bool agent_undoes_own_turn(const struct agent *agent, const struct agent_request *request)
-{
-    const struct coord_memory *m = &agent->core.memory;
-    return m->trial && !coord_between_turns(m->state) && !coord_in_maintenance(m) &&
-           is_previous_version(agent, request->target);
-}
-
 /* Returns the answer to a reboot that a rollback covers, or NULL. */
 static json_t *answer_if_covered(const struct agent *agent, const struct agent_request *request)
 {
     if (request->question != ASK_REBOOT)
         return NULL;
-    if (agent->node.facts.trial && agent->core.memory.step == STEP_RESTORE &&
-        (is_previous_version(agent, request->target) || !*request->target))
+    if (life_keeps_previous(&agent->owner.life) && agent->core.memory.step == STEP_RESTORE &&
+        (!*request->target || strcmp(request->target, runtime_previous(agent->runtime)) == 0))
         return json_pack("{s:b, s:s}", "ok", 1, "text",
                          "the previous version is being restored, which restarts the node");
     if (is_covered(agent, ROUTINE_RESTART) && !*request->target && !request->restore)
         return json_pack("{s:b, s:s}", "ok", 1, "text",
                          "the previous version returns in the next turn, which restarts the node");
     return NULL;
-}
-
-/* A version is on trial. Its predecessor returns with its data: at once while the turn lasts, afterwards in one of its own. */
-static json_t *aim_instead(struct agent *agent, const struct agent_request *request)
-{
-    struct agent_request back = *request;
-    struct fault fault;
-    back.question = ASK_CANCEL;
-    if (agent_undoes_own_turn(agent, request))
-        return obey(agent, &back, agent_rehearse(agent, COMMAND_CANCEL));
-    bool is_return = request->restore || agent_names_previous_version(agent, request);
-    return runtime_aim_instead(agent->runtime, request->target, &fault)
-               ? obey_reboot(agent, request, is_return)
-               : json_refusal(COMMAND_REFUSED, "target", "%s", fault.text);
 }
 
 static json_t *refuse_unfit_target(const struct agent *agent, const struct agent_request *request)
@@ -266,41 +233,46 @@ json_t *agent_judge_checked_reboot(struct agent *agent, const struct agent_reque
 {
     const char *target = request->target;
     json_t *early = refuse_unfit_target(agent, request);
-    if (early || (*target && (target_is_awaited(agent) || target_can_install(agent, target))))
+    if (early || target_needs_no_turn(agent, target))
         return early;
     early = answer_without_turn(agent, request);
     if (early || !request->dry_run || !agent_undoes_own_turn(agent, request))
-        return early; /* aim_instead() has the core answer the real request */
+        return early; /* aim_reboot() has the core answer the real request */
     enum coord_reason refusal = agent_rehearse(agent, COMMAND_CANCEL);
     return refusal != REASON_NONE ? refuse_for_core(agent, refusal) : NULL;
 }
 
-/* The turn installs it, unless something stands against that by now. */
+static json_t *install_without_turn(struct agent *agent, const char *target)
+{
+    struct fault fault;
+    const char *note =
+        target_is_awaited(agent)
+            ? "the upgrade waits for this: it is installed now, without a turn; `stagger upgrade status` shows how it goes"
+            : "the node has stopped for this: the new version is installed now, and starts when halt-height is removed from its settings";
+    return target_install(agent, target, &fault)
+               ? json_pack("{s:b, s:s}", "ok", 1, "note", note)
+               : json_refusal(COMMAND_FAILED, "store", "%s", fault.text);
+}
+
+/* The turn installs it, unless something stands against that by now. The predecessor of a version on trial returns with its data: at
+ * once while the turn lasts, afterwards in one of its own. */
 static json_t *aim_reboot(struct agent *agent, const struct agent_request *request)
 {
+    struct agent_request back = *request;
     struct fault fault;
     json_t *early = agent_judge_checked_reboot(agent, request);
     if (early)
         return early;
-    if (*request->target && target_is_awaited(agent))
-        return target_request(agent, request->target, &fault)
-                   ? json_pack("{s:b, s:s}", "ok", 1, "note",
-                               "the upgrade waits for this: it is installed now, without a turn; "
-                               "`stagger upgrade status` shows how it goes")
-                   : json_refusal(COMMAND_FAILED, "store", "%s", fault.text);
-    if (target_install(agent, request->target))
-        return json_pack("{s:b, s:s}", "ok", 1, "note",
-                         "the node has stopped for this: the new version is installed now, and "
-                         "starts when halt-height is removed from its settings");
-    if (target_can_install(agent,
-                           request->target)) /* it has failed, so a turn is needed after all */
-        early = answer_without_turn(agent, request);
-    if (early)
-        return early;
-    if (agent->node.facts.trial)
-        return aim_instead(agent, request);
+    if (target_needs_no_turn(agent, request->target))
+        return install_without_turn(agent, request->target);
+    back.question = ASK_CANCEL;
+    if (agent_undoes_own_turn(agent, request))
+        return obey(agent, &back, agent_rehearse(agent, COMMAND_CANCEL));
+    bool is_return = life_keeps_previous(&agent->owner.life)
+                         ? request->restore || agent_names_previous_version(agent, request)
+                         : request->restore && request->takes_way_back;
     return runtime_aim(agent->runtime, request->target, &fault)
-               ? obey_reboot(agent, request, request->restore && request->takes_way_back)
+               ? obey_reboot(agent, request, is_return)
                : json_refusal(COMMAND_REFUSED, "target", "%s", fault.text);
 }
 

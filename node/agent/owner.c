@@ -50,7 +50,7 @@ static void leave_version_to_plan(struct agent *agent)
                          sizeof text))
         return;
     agent_say(agent, LEVEL_UNUSUAL, "%s", text);
-    if (!runtime_aim_instead(agent->runtime, "", &fault))
+    if (!runtime_aim(agent->runtime, "", &fault))
         agent_say(agent, LEVEL_BROKEN, "%s", fault.text);
 }
 
@@ -60,10 +60,12 @@ static void begin_turn_step(struct agent *agent, enum coord_step_kind step)
     struct agent_node *node = &agent->node;
     const struct owner_change doing = agent->owner.doing;
     uint32_t attempts = agent->core.memory.attempts;
-    guard_take_event(agent, doing.event);
+    const struct life_sight sight = guard_gather_life_sight(agent);
+    guard_take_event(agent, &sight, doing.event);
     if (step == STEP_REINIT || step == STEP_RESTORE)
         guard_forget_failure_cause(agent);
     node->facts.at_height = guard_has_reached_upgrade(agent);
+    node->facts.health = agent->guard.trial.record.health;
     node->facts.plain = false;
     node->facts.attempt = attempts + 1;
     node->held = step == STEP_STOP && is_last_signature_due(agent);
@@ -93,56 +95,30 @@ static void begin_restart_step(struct agent *agent, enum coord_step_kind step)
 
 /* --- an upgrade's step --- */
 
-/* Ends the trial and the turn's failure, because the upgrade replaces their version. */
-static void end_trial(struct agent *agent)
-{
-    guard_note_switch(agent);
-    agent_event(agent, &(struct coord_event){.kind = EVENT_UPGRADED});
-}
-
-/* Sets the version that an upgrade at a height installs. A further try keeps the first one's backup. */
-static bool aim_at_upgrade(struct agent *agent, const struct node_step *step, struct fault *fault)
-{
-    return step->backup == RUNTIME_BACKUP_SAME
-               ? runtime_aim_instead(agent->runtime, step->version, fault)
-               : runtime_aim(agent->runtime, step->version, fault);
-}
-
-/* Suspends the turns for an attempt. Its way back leads to the version that runs, unless that is on
- * trial and has not worked yet. */
-static bool hand_node_to_ladder(struct agent *agent, const struct node_step *step,
-                                struct fault *fault)
-{
-    if (step->is_first && !guard_is_new_version_silent(agent) &&
-        !runtime_forget_way_back(agent->runtime, fault))
-        return false;
-    agent_event(agent, &(struct coord_event){.kind = EVENT_UPGRADED});
-    agent->callbacks.rest(agent);
-    return true;
-}
-
 static bool begin_upgrade_step(struct agent *agent, enum coord_step_kind kind, struct fault *fault)
 {
     struct runtime_facts *facts = &agent->node.facts;
     struct node_step step = {.kind = kind};
     bool is_at_height = agent->owner.doing.cause == CAUSE_HEIGHT;
     if (!upgrade_prepare_step(agent, &step, fault) ||
-        (is_at_height && kind == STEP_REINIT && !aim_at_upgrade(agent, &step, fault)))
+        (is_at_height && kind == STEP_REINIT && !runtime_aim(agent->runtime, step.version, fault)))
         return false;
-    if (!is_at_height && kind == STEP_STOP && !hand_node_to_ladder(agent, &step, fault))
+    if (!is_at_height && kind == STEP_STOP) { /* the turns are suspended for an attempt */
+        agent_event(agent, &(struct coord_event){.kind = EVENT_UPGRADED});
+        agent->callbacks.rest(agent);
+    }
+    if (!guard_note_upgrade(agent, agent->owner.doing.event, &step.upgrade,
+                            is_at_height ? fault : NULL))
         return false;
     requests_follow_upgrade(&agent->owner.requests, kind, step.version);
-    if (kind == STEP_REINIT) {
-        end_trial(agent);
+    if (kind == STEP_REINIT) { /* this ends the turn's trial, and its failure */
+        agent_event(agent, &(struct coord_event){.kind = EVENT_UPGRADED});
         guard_forget_failure_cause(agent);
     }
     if (kind == STEP_STOP)
         group_begin_stop(agent, true);
-    snprintf(facts->plan, sizeof facts->plan, "%s", step.plan);
     facts->is_switch = is_at_height;
-    facts->backup = step.backup;
     facts->health = BACKUP_UNKNOWN;
-    facts->plain = step.plain;
     facts->at_height = true;
     if (is_at_height)
         runtime_step(agent->runtime, kind);
@@ -236,7 +212,7 @@ static bool end_outdated_requests(struct agent *agent)
 {
     struct coord_event cancel = {.kind = EVENT_OPERATOR};
     const struct request *late = requests_find_outdated(&agent->owner.requests);
-    if (!runtime_aim_instead(agent->runtime, "", NULL))
+    if (!runtime_aim(agent->runtime, "", NULL))
         return false;
     agent_say_outdated(agent, late);
     agent->owner.life.wants_return = false;
@@ -247,20 +223,12 @@ static bool end_outdated_requests(struct agent *agent)
     return true;
 }
 
-/* Returns whether the owner would now begin a turn's installation. It asks a copy of the record, without the versions. */
-static bool is_install_next(const struct agent *agent, const struct owner_sight *sight)
-{
-    struct owner_record record = agent->owner;
-    record.life = (struct life){.stage = LIFE_PROVEN};
-    return owner_decide(&record, sight).verb == OWNER_BEGIN && record.doing.cause == CAUSE_TURN &&
-           record.doing.goal == WANT_INSTALL;
-}
-
-/* Adds the versions for a turn that asks for a step. Just before an installation, this first brings the request's target and way
+/* Adds the versions for a turn that asks for a step. If its installation can begin, this first brings the request's target and way
  * back up to date. */
 static void add_versions(struct agent *agent, struct owner_sight *sight)
 {
-    if (is_install_next(agent, sight)) {
+    if (sight->turn_step == STEP_REINIT && agent->owner.doing.cause == CAUSE_NONE &&
+        agent->owner.life.stage != LIFE_FINAL) {
         leave_version_to_plan(agent);
         guard_recall_way_back(agent);
     }
@@ -352,7 +320,6 @@ static void note_driver_step(struct agent *agent, bool ok, const char *text)
     node->step = STEP_NONE;
     node->percent = -1;
     node->facts.is_switch = node->facts.is_restart = false;
-    node->facts.backup = RUNTIME_BACKUP_NEW;
     guard_end_step(agent, step, ok);
     agent->guard.signing.was_stopped |= ok && step == STEP_STOP;
     guard_poll_signing_state(agent, true);
@@ -377,10 +344,10 @@ static void tell_turn(struct agent *agent, const struct owner_change *done, bool
         event.runtime.ok = true;
     }
     agent_event(agent, &event);
-    if (was_barred && agent->owner.life.stage == LIFE_PROVEN)
+    if (was_barred && !life_is_changing(&agent->owner.life))
         agent_event(agent, &(struct coord_event){.kind = EVENT_UPGRADED});
     else if (was_barred)
-        guard_take_event(agent, LIFE_OVERTAKEN);
+        guard_take_event(agent, &(struct life_sight){.installed = ""}, LIFE_OVERTAKEN);
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): see begin_step(). */

@@ -104,8 +104,7 @@ static bool undoes_turn(const struct agent *agent, const struct agent_request *r
         return false;
     if (request->question == ASK_CANCEL)
         return m->errand == ERRAND_NONE && m->later_ms == 0;
-    return request->question == ASK_REBOOT && *request->target &&
-           strcmp(request->target, runtime_previous(agent->runtime)) == 0;
+    return request->question == ASK_REBOOT && agent_undoes_own_turn(agent, request);
 }
 
 /* Returns a JSON refusal if the node's group does not allow the request, and it cannot wait. */
@@ -152,35 +151,6 @@ static json_t *find_general_refusal(const struct agent *agent, const struct agen
     if (!halted && begins && agent_is_follower(agent))
         return refuse_if_follower_signs(agent, request);
     return halted ? halted : refuse_if_never_permitted(agent, request);
-}
-
-/* Returns whether this `cancel` request rolls back to the previous version. A script might cancel
- * whatever is left when it ends, so a version that signs stays unless the request asks for the
- * rollback. */
-bool agent_cancels_version(const struct agent *agent, const struct agent_request *request)
-{
-    if (request->question != ASK_CANCEL || !guard_has_previous_version(agent))
-        return false;
-    if (request->restore && coord_between_turns(agent->core.memory.state))
-        return true;
-    return agent_rehearse(agent, COMMAND_CANCEL) == REASON_NOTHING &&
-           (request->restore || (guard_can_roll_back(agent) && !status_is_version_working(agent)));
-}
-
-/* Converts a `cancel` request into a restart request that rolls back to the previous version. Its
- * expected downtime is shortened if a turn of that length would be refused. */
-struct agent_request agent_make_return(const struct agent *agent,
-                                       const struct agent_request *cancel)
-{
-    const char *previous = runtime_previous(agent->runtime);
-    struct agent_request back = *cancel;
-    back.question = ASK_REBOOT;
-    back.restore = true;
-    back.expected_ms =
-        permit_limit_duration_ms(agent, settings_ms(agent->settings, SETTING_AGENT_EXPECTED));
-    snprintf(back.target, sizeof back.target, "%s",
-             runtime_is_installed(agent->runtime, previous) ? "" : previous);
-    return back;
 }
 
 /* Returns a JSON refusal if the node is in maintenance and --end-maintenance is not given, or if

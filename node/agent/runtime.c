@@ -211,6 +211,7 @@ bool agent_runtime_start(struct agent *agent, struct fault *fault)
         .note_start = guard_note_start,
         .stays_ms = on_stop,
     };
+    agent->node.facts.life = &agent->owner.life;
     if (!agent->node.wake &&
         (!wake_open(&agent->node.wake, agent->loop, on_wake, agent, fault) ||
          !wake_open(&agent->node.decision, agent->loop, agent_decide_now, agent, fault)))

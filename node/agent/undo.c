@@ -1,4 +1,4 @@
-/* Turns `stagger rollback` into the request that undoes the latest patch, and says what that costs.
+/* Turns the operator's wish for the previous version into the request that coord/life.c allows, and says what that costs.
  *
  *     during its trial   cancel --restore
  *     later              reboot --to PREVIOUS; with --restore, on the data of its backup */
@@ -9,6 +9,7 @@
 #include "node/agent/internal.h"
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
+#include "node/state/permit.h"
 #include "node/status/concern.h"
 #include "node/upgrade/target.h"
 #include "node/upgrade/upgrade.h"
@@ -43,80 +44,92 @@ static json_t *refuse_across_upgrade(const struct agent *agent)
         prepares ? "stagger upgrade prepare --name NAME --file FILE" : get_patch_command(agent));
 }
 
-static json_t *refuse_second_rollback(const struct agent *agent)
+static json_t *refuse_rollback(const struct agent *agent, enum life_undo answer, bool can_restore)
 {
-    char patch[SHELL_TEXT_MAX];
-    (void)shell_quote_word(agent->owner.life.way_back.patch, patch);
-    return json_refusal(
-        COMMAND_REFUSED, "nothing",
-        "the latest patch, %.200s, is undone already: `stagger reboot --to NAME` installs any "
-        "version, and `stagger backup restore NAME` older data",
-        patch);
-}
-
-/* Returns a JSON refusal if the way back does not lead from what runs to a version of this era. */
-static json_t *refuse_closed_way(const struct agent *agent, const struct way_back *way)
-{
-    const char *installed = runtime_installed(agent->runtime);
-    char text[FAULT_MAX];
-    if (way->stage == WAY_BACK_CLOSED || way->era != agent->owner.requests.era ||
-        agent->owner.life.has_switched ||
-        (*way->previous && target_is_obsolete(agent, way->previous, text, sizeof text)))
-        return refuse_across_upgrade(agent);
-    if (way->stage == WAY_BACK_USED)
-        return refuse_second_rollback(agent);
-    if (way->stage == WAY_BACK_NONE || (*installed && strcmp(installed, way->patch) != 0))
+    const char *patch = agent->owner.life.way_back.patch;
+    char quoted[SHELL_TEXT_MAX];
+    (void)shell_quote_word(patch, quoted);
+    if (answer == UNDO_NOT_BEFORE_REQUEST)
+        return json_refusal(COMMAND_REFUSED, "busy",
+                            "%.200s is not installed yet: `stagger cancel` cancels that request",
+                            status_compute(agent).target);
+    if (answer == UNDO_NOT_TWICE)
+        return json_refusal(
+            COMMAND_REFUSED, "nothing",
+            "the latest patch, %.200s, is undone already: `stagger reboot --to NAME` installs any "
+            "version, and `stagger backup restore NAME` older data",
+            quoted);
+    if (answer == UNDO_NOT_WITHOUT_PATCH)
         return json_refusal(COMMAND_REFUSED, "nothing",
                             "there is no patch to undo: the agent knows no version from before the "
                             "present one; `%s` installs one",
                             get_patch_command(agent));
-    if (strcmp(way->previous, way->patch) == 0)
+    if (answer == UNDO_NOT_IN_PLACE)
         return json_refusal(
             COMMAND_REFUSED, "target",
-            "the patch has replaced the files of %.100s: `%s` installs the earlier ones",
-            way->patch, get_patch_command(agent));
-    return NULL;
-}
-
-/* Returns a JSON refusal if the previous version has no name, or its data are wanted and missing. */
-static json_t *refuse_incomplete_way(const struct agent *agent, const struct way_back *way,
-                                     bool wants_data)
-{
-    struct backup_node node;
-    bool has_backup = guard_read_backup(agent, way->backup, &node);
-    bool can_restore = has_backup && (!runtime_traits(agent->runtime)->runs_commands ||
-                                      settings_given(agent->settings, SETTING_COMMAND_RESTORE));
-    if (!*way->previous && !(wants_data && can_restore))
+            "the patch has replaced the files of %.100s: `%s` installs the earlier ones", patch,
+            get_patch_command(agent));
+    if (answer == UNDO_NOT_WITHOUT_NAME)
         return json_refusal(
             COMMAND_REFUSED, "target",
             "only your commands know what ran before %.100s: `stagger reboot --to NAME` installs it%s",
-            way->patch,
+            patch,
             can_restore ? "; `stagger rollback --restore` has them restore it, with its older data"
                         : "");
-    if (wants_data && !has_backup)
-        return json_refusal(
-            COMMAND_REFUSED, "backup",
-            "there is no backup from before %.100s: `stagger rollback` installs the "
-            "previous version on the present data",
-            way->patch);
-    return NULL;
+    return json_refusal(COMMAND_REFUSED, "backup",
+                        "there is no backup from before %.100s: `stagger rollback` installs the "
+                        "previous version on the present data",
+                        patch);
 }
 
 /* --- the request --- */
 
-static json_t *resolve_after_trial(const struct agent *agent, struct agent_request *request)
+static bool is_previous_version(const struct agent *agent, const char *target)
 {
-    const struct way_back *way = &agent->owner.life.way_back;
-    const char *queued = status_compute(agent).target;
-    if (*queued && !guard_is_way_back_queued(agent))
-        return json_refusal(COMMAND_REFUSED, "busy",
-                            "%.200s is not installed yet: `stagger cancel` cancels that request",
-                            queued);
-    json_t *refusal = refuse_closed_way(agent, way);
-    request->question = ASK_REBOOT;
-    request->takes_way_back = true;
-    memcpy(request->target, way->previous, sizeof request->target);
-    return refusal ? refusal : refuse_incomplete_way(agent, way, request->restore);
+    return life_keeps_previous(&agent->owner.life) && *target &&
+           strcmp(target, runtime_previous(agent->runtime)) == 0;
+}
+
+bool agent_names_previous_version(const struct agent *agent, const struct agent_request *request)
+{
+    return is_previous_version(agent, request->target) &&
+           !runtime_is_installed(agent->runtime, request->target);
+}
+
+bool agent_undoes_own_turn(const struct agent *agent, const struct agent_request *request)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    return m->trial && !coord_between_turns(m->state) && !coord_in_maintenance(m) &&
+           is_previous_version(agent, request->target);
+}
+
+/* A script might cancel
+ * whatever is left when it ends, so a version that signs stays unless the request asks for the
+ * rollback. */
+bool agent_cancels_version(const struct agent *agent, const struct agent_request *request)
+{
+    if (request->question != ASK_CANCEL || !guard_has_previous_version(agent))
+        return false;
+    if (request->restore && coord_between_turns(agent->core.memory.state))
+        return true;
+    return agent_rehearse(agent, COMMAND_CANCEL) == REASON_NOTHING &&
+           (request->restore || (guard_can_roll_back(agent) && !status_is_version_working(agent)));
+}
+
+/* Its
+ * expected downtime is shortened if a turn of that length would be refused. */
+struct agent_request agent_make_return(const struct agent *agent,
+                                       const struct agent_request *cancel)
+{
+    const char *previous = runtime_previous(agent->runtime);
+    struct agent_request back = *cancel;
+    back.question = ASK_REBOOT;
+    back.restore = true;
+    back.expected_ms =
+        permit_limit_duration_ms(agent, settings_ms(agent->settings, SETTING_AGENT_EXPECTED));
+    snprintf(back.target, sizeof back.target, "%s",
+             runtime_is_installed(agent->runtime, previous) ? "" : previous);
+    return back;
 }
 
 /* Within a turn `cancel` takes the latest request first, and in a maintenance it would end that. */
@@ -148,25 +161,41 @@ void undo_join_queued_rollback(const struct agent *agent, struct agent_request *
 
 json_t *undo_resolve_request(const struct agent *agent, struct agent_request *request)
 {
-    const struct life *life = &agent->owner.life;
+    const struct way_back *way = &agent->owner.life.way_back;
+    struct backup_node node;
+    char text[FAULT_MAX];
     if (!agent->runtime || !runtime_traits(agent->runtime)->starts)
         return json_refusal(COMMAND_REFUSED, "no-runtime",
                             "runtime.driver is none, so this agent has installed nothing: use "
                             "`stagger pause`, and go back by hand");
-    if (guard_is_at_upgrade(agent) ||
-        (guard_has_previous_version(agent) && !guard_can_roll_back(agent)))
+    const struct life_sight sight = guard_gather_life_sight(agent);
+    bool has_backup = guard_read_backup(agent, way->backup, &node);
+    const struct life_wish wish = {
+        .wants_data = request->restore,
+        .is_at_upgrade = guard_is_at_upgrade(agent),
+        .is_in_turn = !coord_between_turns(agent->core.memory.state),
+        .is_other_queued = *status_compute(agent).target && !guard_is_way_back_queued(agent),
+        .is_obsolete =
+            *way->previous && target_is_obsolete(agent, way->previous, text, sizeof text),
+        .has_backup = has_backup,
+        .can_restore = has_backup && (!sight.runs_commands || sight.has_restore_command)};
+    enum life_undo answer = life_judge_undo(&agent->owner.life, &sight, &wish);
+    if (answer == UNDO_NOT_ACROSS_UPGRADE)
         return refuse_across_upgrade(agent);
     if (guard_awaits_key_release(agent))
         return agent_refuse_while_key_is_held(agent,
                                               &(struct agent_request){.question = ASK_REBOOT});
-    if (life->stage == LIFE_RETURNING ||
-        (life->wants_return && !coord_between_turns(agent->core.memory.state)))
+    if (answer == UNDO_IS_UNDER_WAY)
         return json_pack("{s:b, s:s}", "ok", 1, "text",
                          "the previous version is returning already: `stagger status` shows when");
-    if (life_is_way_back_on_trial(life))
-        return refuse_second_rollback(agent);
-    return guard_is_patch_on_trial(agent) ? resolve_during_trial(agent, request)
-                                          : resolve_after_trial(agent, request);
+    if (answer == UNDO_TRIAL)
+        return resolve_during_trial(agent, request);
+    if (answer != UNDO_PATCH)
+        return refuse_rollback(agent, answer, wish.can_restore);
+    request->question = ASK_REBOOT;
+    request->takes_way_back = true;
+    memcpy(request->target, way->previous, sizeof request->target);
+    return NULL;
 }
 
 /* --- what it costs --- */

@@ -1,6 +1,6 @@
 /* The one file that has the record of the node (coord/HOST.md): owner.json in the agent's folder.
  *
- *     {"version":1,"owner":{...},"trial":{...},"height":{...},"agreed":{...},"backup":"...","confirmed":"..."}
+ *     {"version":1,"owner":{...},"trial":{...},"agreed":{...},"backup":"...","confirmed":"..."}
  *
  * Earlier releases have kept all parts but the first in files of their own. Such a file counts as
  * its part, and is removed when that part is next saved. */
@@ -15,8 +15,8 @@
 
 enum record_part {
     RECORD_OWNER,     /* requests, eras, maintenance: state/record.c */
-    RECORD_TRIAL,     /* the version on trial: guard/trial_file.c */
-    RECORD_HEIGHT,    /* the switch at a height: upgrade/switch_record.h */
+    RECORD_TRIAL,     /* the life of the version: guard/trial_file.c */
+    RECORD_HEIGHT,    /* only read: the switch at a height, as earlier releases have it */
     RECORD_AGREED,    /* the halt height, as wanted and as loaded: upgrade/agreed_record.h */
     RECORD_BACKUP,    /* the name of the backup that a rollback restores: runtime/rollback.c */
     RECORD_CONFIRMED, /* the plan that the operator has accepted: upgrade/confirmed.c */

@@ -588,7 +588,7 @@ const uint8_t *ready_get_digest(const struct ready *ready)
 
 bool ready_lacks_preupgrade(const struct ready *ready)
 {
-    return ready->state == READY_OK && ready->lacks_preupgrade;
+    return ready_get_state(ready) == READY_OK && ready->lacks_preupgrade;
 }
 
 bool ready_is_binary_installed(const struct cosmovisor *tree, const char *name)

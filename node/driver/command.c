@@ -98,7 +98,7 @@ static bool holds_databases(void *driver)
 {
     const struct command *command = driver;
     int pid = find_node_pid(command);
-    return (command->expects_node || command->facts->trial) && pid > 0 &&
+    return (command->expects_node || life_keeps_previous(command->facts->life)) && pid > 0 &&
            pid != command->outdated_pid;
 }
 

@@ -2,8 +2,9 @@
 
 struct exit_count exit_count_init(const struct runtime_facts *facts)
 {
-    return facts->trial && facts->attempt > 0 ? (struct exit_count){true, facts->attempt - 1}
-                                              : (struct exit_count){.known = false};
+    return life_keeps_previous(facts->life) && facts->attempt > 0
+               ? (struct exit_count){true, facts->attempt - 1}
+               : (struct exit_count){.known = false};
 }
 
 bool exit_count_update(struct exit_count *count, int64_t restarts, bool down, bool looping)

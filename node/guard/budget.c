@@ -178,7 +178,7 @@ void guard_count_block(struct agent *agent, const struct view *view, struct heig
     struct guard_trial *trial = &agent->guard.trial;
     struct trial_record *record = &trial->record;
     const struct view_pulse *pulse = view_pulse(view, height);
-    if (agent->owner.life.stage == LIFE_PROVEN || height.n <= record->counted.n || !pulse)
+    if (!life_is_changing(&agent->owner.life) || height.n <= record->counted.n || !pulse)
         return;
     char sign = turns_sign(view, view_find(view, agent->self.validator), height);
     const struct feed_own *own = agent_get_own_node(agent);
@@ -252,7 +252,7 @@ void guard_poll_budget(struct agent *agent)
     struct guard_trial *trial = &agent->guard.trial;
     struct trial_record *record = &trial->record;
     bool rests = agent_is_in_maintenance(agent);
-    if (agent->owner.life.stage == LIFE_PROVEN)
+    if (!life_is_changing(&agent->owner.life))
         return;
     if (trial->lacks_budget && agent_is_ready(agent) && count_tolerated_misses(agent) >= 0) {
         trial->lacks_budget = false;

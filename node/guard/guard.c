@@ -4,6 +4,8 @@
 bool guard_open(struct agent *agent, struct fault *fault)
 {
     guard_load_trial(agent);
+    if (life_awaits_upgrade(&agent->owner.life))
+        agent->guard.trial.proof_height = guard_find_proof_height(agent);
     guard_load_failure_cause(agent);
     guard_load_signing_copy(agent);
     return guard_open_key(agent, fault);

@@ -281,14 +281,10 @@ struct life_sight guard_gather_versions(const struct agent *agent);
 struct life_sight guard_gather_life_sight(const struct agent *agent);
 
 /* Passes an event to the life of the version, keeps the budget in line, and saves the record. */
-void guard_take_event(struct agent *agent, enum life_event event);
-/* Passes on that an upgrade installs its version. Nothing is rolled back from then on, until a turn installs a version that the
- * agent can name. */
-void guard_note_switch(struct agent *agent);
-/* Passes on that a driver's step has succeeded. */
-void guard_note_success(struct agent *agent, enum coord_step_kind step);
-/* Passes on what has happened to the version while no step was in progress, such as the end of its trial. */
-void guard_note_rest(struct agent *agent);
+void guard_take_event(struct agent *agent, const struct life_sight *sight, enum life_event event);
+/* Does the same for an event of an upgrade. With a `fault`, nothing changes unless the record can be saved. */
+bool guard_note_upgrade(struct agent *agent, enum life_event event,
+                        const struct life_upgrade *upgrade, struct fault *fault);
 
 /* Gives the runtime the previous version and the backup that a queued `stagger rollback --restore` needs. If that fails, it says
  * so, and the rollback keeps the present data. */
@@ -325,6 +321,11 @@ void guard_poll_trial(struct agent *agent);
  * `node` for the core. A failure's reason goes to agent->node.failure. It does nothing if no
  * version is on trial. */
 void guard_judge_trial(struct agent *agent, struct coord_node *node);
+
+/* Returns the block whose signature will prove the upgrade's version that has just been installed. */
+uint64_t guard_find_proof_height(const struct agent *agent);
+/* Judges that version, and keeps the verdict. Only a node that `runs` can fail. */
+enum verdict guard_judge_upgrade(struct agent *agent, bool runs);
 
 /* Returns whether a newly installed version is on trial. */
 static inline bool guard_is_on_trial(const struct agent *agent)

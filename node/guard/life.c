@@ -189,13 +189,12 @@ static void note_outcome(struct agent *agent, const struct life_sight *sight, en
         agent_say(agent, LEVEL_INFO, "the new version has passed its trial, and stays");
     if (event == LIFE_PREVIOUS_IS_BACK)
         record->is_unrestored = runtime_is_unrestored(agent->runtime);
-    if (event == LIFE_SWITCH || event == LIFE_REPLACED_BY_HAND)
+    if (event == LIFE_SWITCH || event == LIFE_LAUNCH || event == LIFE_REPLACED_BY_HAND)
         record->switched_to = text_hash(sight->target);
 }
 
-/* Passes the event to the record, and saves that if it has changed. A new stage or installation
- * discards the verdict. */
-static void take_event(struct agent *agent, const struct life_sight *sight, enum life_event event)
+/* A new stage or installation discards the verdict. */
+void guard_take_event(struct agent *agent, const struct life_sight *sight, enum life_event event)
 {
     struct guard_trial *trial = &agent->guard.trial;
     struct life *life = &agent->owner.life;
@@ -208,43 +207,30 @@ static void take_event(struct agent *agent, const struct life_sight *sight, enum
     note_outcome(agent, sight, event, before.stage);
     if (event == LIFE_INSTALL && *life->version && strcmp(life->version, before.version) != 0)
         trial->record.has_signed_last = false;
-    bool is_new = life->stage != before.stage || event == LIFE_INSTALL || event == LIFE_SWITCH ||
-                  life_takes_way_back(event);
+    bool is_new =
+        life->stage != before.stage || event == LIFE_INSTALL || life_takes_way_back(event);
     if (is_new) {
         trial->verdict = VERDICT_OPEN;
         trial->is_proven = trial->was_paused = false;
         trial->signs_since.ms = 0;
     }
-    if (is_new || is_accounted || life->has_started != before.has_started ||
-        life->has_switched != before.has_switched)
+    if (event == LIFE_UPGRADE_IS_INSTALLED || event == LIFE_UPGRADE_IS_FOUND)
+        trial->proof_height = guard_find_proof_height(agent);
+    if (is_new || is_accounted || event >= LIFE_UPGRADE_IS_NEEDED ||
+        life->has_started != before.has_started || life->has_switched != before.has_switched)
         guard_save_trial(agent);
 }
 
-void guard_take_event(struct agent *agent, enum life_event event)
+bool guard_note_upgrade(struct agent *agent, enum life_event event,
+                        const struct life_upgrade *upgrade, struct fault *fault)
 {
-    const struct life_sight sight = guard_gather_life_sight(agent);
-    take_event(agent, &sight, event);
-}
-
-void guard_note_switch(struct agent *agent)
-{
-    const struct life *life = &agent->owner.life;
-    const struct life_sight sight = guard_gather_versions(agent);
-    if (!life->has_switched || life->stage != LIFE_PROVEN ||
-        agent->guard.trial.record.switched_to != text_hash(sight.target))
-        take_event(agent, &sight, LIFE_SWITCH);
-}
-
-void guard_note_success(struct agent *agent, enum coord_step_kind step)
-{
-    const struct life_sight sight = guard_gather_versions(agent);
-    take_event(agent, &sight, life_judge_success(&agent->owner.life, &sight, step));
-}
-
-void guard_note_rest(struct agent *agent)
-{
-    if (agent->owner.life.stage == LIFE_PROVEN)
-        return;
-    const struct life_sight sight = guard_gather_life_sight(agent);
-    take_event(agent, &sight, life_judge_rest(&agent->owner.life, &sight));
+    const struct life before = agent->owner.life;
+    const struct life_sight sight = {.installed = "",
+                                     .target = agent->runtime ? runtime_target(agent->runtime) : "",
+                                     .upgrade = *upgrade};
+    guard_take_event(agent, &sight, event);
+    if (!fault || event == LIFE_NO_EVENT || !agent->guard.trial.is_unsaved)
+        return true;
+    agent->owner.life = before;
+    return fault_set(fault, "the upgrade's progress cannot be noted: owner.json cannot be written");
 }

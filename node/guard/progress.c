@@ -322,7 +322,7 @@ bool guard_trial_awaits_chain(const struct agent *agent)
     for (size_t i = 0; i < sizeof reports / sizeof reports[0]; i++)
         if (witness_is_fresh(reports[i]) && reports[i]->height >= halt + AHEAD_BLOCKS)
             return false;
-    return halt > 0 && agent->owner.life.stage != LIFE_PROVEN &&
+    return halt > 0 && life_is_changing(&agent->owner.life) &&
            guard_chain_height(agent) <= halt + 1 && agent->guard.cause.line.kind == FAILURE_NONE;
 }
 

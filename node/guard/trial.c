@@ -1,6 +1,6 @@
 /* Watches a version on trial, and the height of the next upgrade, which ends its way back. The core
  * ends a trial with its turn or at a maintenance; this one lasts until the version has passed or
- * the previous one is back (coord/life.h). */
+ * the previous one is back (coord/life.h). An upgrade's version passes with its first signature. */
 #include <inttypes.h>
 
 #include "node/guard/guard.h"
@@ -13,6 +13,7 @@
 #define SAVE_MS 5000
 #define UNLINKED_MS 180000 /* CometBFT dials a persistent peer every 5 s at first */
 #define LAG_MAX 2          /* as the core has it */
+#define PROOF_BLOCKS 2     /* what a version has made of a block is signed in the one after it */
 
 /* --- facts about the trial --- */
 
@@ -23,7 +24,7 @@ static uint64_t find_unseen_upgrade(const struct agent *agent)
 {
     uint64_t unseen = agent->guard.trial.unseen, seen = guard_chain_height(agent);
     const char *home = place_home(agent->settings);
-    if (!home || unseen == 0 || seen == 0 || agent->owner.life.stage == LIFE_PROVEN)
+    if (!home || unseen == 0 || seen == 0 || !life_is_changing(&agent->owner.life))
         return 0;
     uint64_t height = upgrade_info_read_plan(home).height;
     return height > seen && height <= seen + 2 * unseen + 1 ? height : 0;
@@ -78,10 +79,12 @@ void guard_adopt_trial(struct agent *agent, const struct coord_memory *memory)
 void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok)
 {
     agent->sight.is_version_current = false;
-    if (step != STEP_START) /* that is asked for again and again while a node is silent */
+    /* A turn asks for its start again and again while a node is silent. */
+    if (step != STEP_START || agent->owner.life.stage == LIFE_FINAL)
         reset_evidence(agent);
     if (ok) {
-        guard_note_success(agent, step);
+        const struct life_sight sight = guard_gather_versions(agent);
+        guard_take_event(agent, &sight, life_judge_success(&agent->owner.life, &sight, step));
     } else if (step == STEP_RESTORE && agent->owner.life.stage == LIFE_RETURNING) {
         /* A version that the operator installs next must not be given up for one that has failed to return. */
         agent->guard.trial.record.account.budget = VERDICT_NO_BUDGET;
@@ -127,7 +130,7 @@ static void track_upgrade_height(struct agent *agent)
                            agent->node.step == STEP_NONE && !agent->owner.life.has_switched &&
                            agent->runtime && !has_other_version(agent) &&
                            !runtime_has_backup(agent->runtime);
-    if ((agent->owner.life.stage == LIFE_PROVEN || is_only_restart) && own > height + 1)
+    if ((!life_is_changing(&agent->owner.life) || is_only_restart) && own > height + 1)
         height = 0;
     if (agent->node.halted && (height == 0 || height > own + 1))
         height = own > 0 ? own : 1;
@@ -151,8 +154,10 @@ static void update_trial_from_turn(struct agent *agent)
         trial->is_unsaved = true;
     }
     trial->was_paused |= agent_is_in_maintenance(agent) && guard_is_on_trial(agent);
-    if (m->step == STEP_NONE && agent->node.step == STEP_NONE)
-        guard_note_rest(agent);
+    if (m->step != STEP_NONE || agent->node.step != STEP_NONE || !life_is_changing(life))
+        return;
+    const struct life_sight sight = guard_gather_life_sight(agent);
+    guard_take_event(agent, &sight, life_judge_rest(life, &sight));
 }
 
 /* Begins a new era once the chain has reached an upgrade's height, even if it is installed by hand. */
@@ -285,6 +290,7 @@ void guard_judge_trial(struct agent *agent, struct coord_node *node)
 {
     struct guard_trial *trial = &agent->guard.trial;
     agent->node.facts.is_migrating = false;
+    node->final = agent->owner.life.stage == LIFE_FINAL;
     if (!agent->runtime || !guard_is_on_trial(agent))
         return;
     node->final = guard_has_reached_upgrade(agent) || agent->owner.life.has_switched;
@@ -315,4 +321,60 @@ void guard_judge_trial(struct agent *agent, struct coord_node *node)
     node->overdue = trial->verdict == VERDICT_OVER_BUDGET;
     if (node->stalled)
         record_failure_reason(agent, trial->verdict);
+}
+
+/* --- an upgrade's version --- */
+
+uint64_t guard_find_proof_height(const struct agent *agent)
+{
+    uint64_t signed_to = place_signed_height(place_home(agent->settings)),
+             height = agent->owner.life.upgrade.height;
+    return (signed_to > height ? signed_to : height) + PROOF_BLOCKS;
+}
+
+/* Returns whether the validator signs with that version. Out of the set, being in sync is enough. */
+static bool has_upgrade_passed(const struct agent *agent)
+{
+    uint64_t proof_height = agent->guard.trial.proof_height;
+    const struct view *view = agent_view(agent);
+    const struct feed_own *own = agent_get_own_node(agent);
+    if (place_signed_height(place_home(agent->settings)) >= proof_height)
+        return true;
+    if (!agent_is_ready(agent) || !own->answers || own->catching_up || own->latest.n < proof_height)
+        return false;
+    return agent_in_set(agent) ? view_signed(view, agent->core.self, view_head(view))
+                               : own->latest.n + LAG_MAX >= view_head(view).n;
+}
+
+/* It has no budget, as nothing can return, and can migrate until it has taken a block after the upgrade. */
+enum verdict guard_judge_upgrade(struct agent *agent, bool runs)
+{
+    struct guard_trial *trial = &agent->guard.trial;
+    struct verdict_account account = {.budget = VERDICT_NO_BUDGET};
+    const struct feed_own *own = agent_get_own_node(agent);
+    if (has_upgrade_passed(agent))
+        return VERDICT_PASSED;
+    if (!runs)
+        return VERDICT_OPEN;
+    bool has_migrated = own->answers && own->latest.n > agent->owner.life.upgrade.height;
+    bool is_behind = guard_is_left_behind(agent);
+    const struct verdict_sight sight = {
+        .now = {zclock_mono()},
+        .limit_ms = settings_ms(agent->settings, SETTING_LIMITS_TRIAL),
+        .chain = agent_silent_ms(agent, HALTED_MS) == 0 || is_behind ? VERDICT_CHAIN_MOVES
+                                                                     : VERDICT_CHAIN_HALTED,
+        .answers = has_migrated,
+        .is_in_sync = own->answers && !own->catching_up && !is_behind &&
+                      own->latest.n + LAG_MAX >= feed_head(agent->feed).n,
+        .height = own->latest.n,
+        .works =
+            !has_migrated && node_progress_is_active(&trial->works, runtime_pid(agent->runtime),
+                                                     place_home(agent->settings)),
+        .is_in_set = agent_is_ready(agent) && agent_in_set(agent)};
+    if (sight.is_in_set &&
+        own->latest.n > trial->evidence.height) /* a signature would have passed it */
+        verdict_count_block(&account, &trial->evidence, false);
+    enum verdict verdict = verdict_judge(&account, &trial->evidence, &sight);
+    trial->verdict = verdict_has_failed(verdict) ? verdict : VERDICT_OPEN;
+    return trial->verdict;
 }

@@ -14,7 +14,7 @@
     "reserve" /* a version that fills the disk must not keep the journal from recording its return */
 #define RESERVE_BYTES ((off_t)1 << 20)
 
-static const char *const stages[] = {"none", "begun", "installed", "returning"};
+static const char *const stages[] = {"none", "final", "begun", "installed", "returning"};
 
 static const char *const way_stages[] = {"none", "open", "taken", "restoring", "used", "closed"};
 
@@ -36,6 +36,49 @@ static json_t *build_way_back_json(const struct way_back *way)
                      json_text(way->backup), "era", json_number(way->era));
 }
 
+/* Reads the upgrade at a height. Earlier releases have this as a part of its own, with the operator's version, and without the stage LIFE_FINAL. */
+static void parse_upgrade(const json_t *kept, struct life *life)
+{
+    const char *stage = in_text(kept, "stage");
+    bool is_installed = strcmp(stage, "installed") == 0;
+    text_fit(life->upgrade.name, sizeof life->upgrade.name, "%s", in_text(kept, "name"));
+    life->upgrade.height = (uint64_t)in_number(kept, "height");
+    life->fingerprint = in_fingerprint(kept, "fingerprint");
+    life->past_ns = in_number(kept, "past_ns");
+    life->is_upgraded = is_installed || strcmp(stage, "done") == 0 || in_bool(kept, "replaces");
+    if (strcmp(stage, "installing") == 0)
+        life->owed = STEP_REINIT;
+    else if (strcmp(stage, "stopping") == 0 || in_bool(kept, "is_requested"))
+        life->owed = STEP_STOP;
+    if (!json_object_get(kept, "target") ||
+        (life->owed == STEP_NONE && !(is_installed && life->stage == LIFE_PROVEN)))
+        return;
+    life->stage = LIFE_FINAL;
+    life->has_started = !in_bool(kept, "owes_start");
+    text_fit(life->version, sizeof life->version, "%s", in_text(kept, "target"));
+}
+
+static json_t *build_upgrade_json(const struct life *life)
+{
+    const char *stage = life->owed == STEP_REINIT ? "installing" : "stopping";
+    return json_pack("{s:o, s:o, s:s, s:b, s:o, s:I}", "name", json_text(life->upgrade.name),
+                     "height", json_number(life->upgrade.height), "stage",
+                     life_owes_install(life) ? stage : "none", "replaces", life->is_upgraded,
+                     "fingerprint", json_fingerprint(life->fingerprint), "past_ns",
+                     (json_int_t)life->past_ns);
+}
+
+/* Releases before 0.3.0 have used the time of their own file for `past_ns`. */
+static void load_earlier_upgrade(const char *dir, struct life *life)
+{
+    char path[PATH_MAX];
+    json_t *kept = record_load_part(dir, RECORD_HEIGHT);
+    parse_upgrade(kept, life);
+    snprintf(path, sizeof path, "%s/height.json", dir);
+    life->past_ns = life->past_ns ? life->past_ns : disk_read_mtime_ns(path);
+    json_decref(kept);
+}
+
 static void parse_life(const json_t *kept, struct life *life)
 {
     *life = (struct life){.has_started = in_bool(kept, "started"),
@@ -46,6 +89,7 @@ static void parse_life(const json_t *kept, struct life *life)
             life->stage = stage;
     text_fit(life->version, sizeof life->version, "%s", in_text(kept, "target"));
     parse_way_back(json_object_get(kept, "way_back"), &life->way_back);
+    parse_upgrade(json_object_get(kept, "upgrade"), life);
 }
 
 /* Fills `record` from the JSON of owner.json. Missing keys get their defaults. */
@@ -91,7 +135,7 @@ static json_t *build_trial_json(const struct agent *agent)
         json_array_append_new(failed, json_text(record->failed[i]));
     return json_pack(
         "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, s:o, s:I, s:b,"
-        " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o, s:o, s:b}",
+        " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o, s:o, s:b, s:o}",
         "version", 1, "stage", stages[life->stage], "target", json_text(life->version), "budget",
         account->budget == VERDICT_NO_BUDGET ? NULL : json_number(account->budget), "missed",
         json_number(account->missed), "share_before", (int)account->share_before, "signed_last",
@@ -105,23 +149,8 @@ static json_t *build_trial_json(const struct agent *agent)
         life->has_started, "upgrade_due", record->was_upgrade_due, "unrestored",
         record->is_unrestored, "patched_at", json_number(agent->witnesses.patched_at), "ran_before",
         json_fingerprint(record->ran_before), "switched_to", json_fingerprint(record->switched_to),
-        "way_back", build_way_back_json(&life->way_back), "failure_past", record->is_failure_past);
-}
-
-/* Passes the trial's stage and the node's earlier health to the runtime, which keeps the previous
- * version for as long as the trial needs it. */
-static void update_runtime_facts(struct agent *agent)
-{
-    const struct life *life = &agent->owner.life;
-    const struct way_back *way = &life->way_back;
-    bool is_taken = way->stage == WAY_BACK_TAKEN || way->stage == WAY_BACK_RESTORING;
-    text_fit(agent->node.facts.older_backup, sizeof agent->node.facts.older_backup, "%s",
-             is_taken ? way->backup : "");
-    agent->node.facts.trial = life->stage >= LIFE_ON_TRIAL;
-    text_fit(agent->node.facts.on_trial, sizeof life->version, "%s",
-             agent->node.facts.trial ? life->version : "");
-    agent->node.facts.is_given_up = life->stage == LIFE_RETURNING;
-    agent->node.facts.health = agent->guard.trial.record.health;
+        "way_back", build_way_back_json(&life->way_back), "failure_past", record->is_failure_past,
+        "upgrade", build_upgrade_json(life));
 }
 
 void guard_load_trial(struct agent *agent)
@@ -131,11 +160,12 @@ void guard_load_trial(struct agent *agent)
     trial->is_loaded = json_is_object(kept);
     trial->lacks_budget = json_is_false(kept);
     parse_life(kept, &agent->owner.life);
+    if (!json_object_get(kept, "upgrade"))
+        load_earlier_upgrade(agent_dir(agent), &agent->owner.life);
     parse_trial_record(kept, &trial->record);
     agent->witnesses.patched_at = (uint64_t)in_number(kept, "patched_at");
     trial->evidence.has_signed_last = trial->record.has_signed_last;
     json_decref(kept);
-    update_runtime_facts(agent);
 }
 
 void guard_reserve_disk_space(const struct agent *agent)
@@ -156,10 +186,11 @@ void guard_save_trial(struct agent *agent)
 {
     struct guard_trial *trial = &agent->guard.trial;
     const char *dir = agent_dir(agent);
-    update_runtime_facts(agent);
-    if (agent->owner.life.stage == LIFE_PROVEN)
+    if (!life_is_changing(&agent->owner.life))
         (void)guard_free_reserve(agent);
     trial->is_unsaved = !record_save_part(dir, RECORD_TRIAL, build_trial_json(agent), NULL);
+    if (!trial->is_unsaved && trial->saved_ms == 0 && agent->owner.life.upgrade.height > 0)
+        (void)!record_save_part(dir, RECORD_HEIGHT, NULL, NULL); /* that is taken over now */
     trial->is_loaded = true;
     trial->saved_ms = zclock_mono();
 }

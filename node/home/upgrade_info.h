@@ -10,17 +10,12 @@
 #ifndef STAGGER_NODE_HOME_UPGRADE_INFO_H
 #define STAGGER_NODE_HOME_UPGRADE_INFO_H
 
+#include "coord/era.h"
 #include "node/base/watch.h"
 #include "node/home/cosmovisor.h"
 
 #define UPGRADE_INFO_FILE "upgrade-info.json"
 #define UPGRADE_INFO_BATCH_FILE "upgrade-info.json.batch" /* of cosmovisor 1.7 */
-#define HEIGHT_NAME_MAX 200                               /* of an upgrade, with its terminator */
-
-struct height_plan {
-    char name[HEIGHT_NAME_MAX];
-    uint64_t height; /* 0: there is none */
-};
 
 /* Returns the plan in data/upgrade-info.json. Its height is 0 if there is none. */
 struct height_plan upgrade_info_read_plan(const char *home);

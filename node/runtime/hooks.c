@@ -69,7 +69,7 @@ static const char *choose_target(const struct runtime *runtime, const struct run
     bool installs = job->step == STEP_REINIT && !is_hook;
     bool restores = job->step == STEP_RESTORE || (installs && job->back);
     if (restores && !*job->target) /* or a script would take it for a restart */
-        return job->back ? runtime->config.facts->plan : runtime->config.facts->on_trial;
+        return job->back ? runtime->config.facts->plan : runtime->config.facts->life->version;
     return job->is_switch && !installs ? runtime->config.facts->plan : job->target;
 }
 

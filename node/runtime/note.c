@@ -39,41 +39,30 @@ void runtime_read_note(struct runtime *runtime, const char *line)
     (void)journal_note_decode_word(line, runtime->word, sizeof runtime->word);
 }
 
-static bool set_target(struct runtime *runtime, const char *target, const char *previous,
-                       const char *word, struct fault *fault)
+static bool set_target(struct runtime *runtime, const char *target, bool keeps_previous,
+                       struct fault *fault)
 {
     if (!runtime_target_is_valid(target))
         return fault_set(fault,
                          "\"%.40s\" is not a target; expected the name of an upgrade or an image: "
                          "one line of at most %d bytes",
                          target, RUNTIME_TARGET_MAX - 1);
-    return runtime_save_note(runtime, target, previous, word) ||
-           fault_set(fault, "the target cannot be stored: the journal cannot be written");
+    if (!runtime_save_note(runtime, target, keeps_previous ? runtime->previous : "",
+                           keeps_previous ? runtime->word : ""))
+        return fault_set(fault, "the target cannot be stored: the journal cannot be written");
+    if (runtime->rollback && !keeps_previous)
+        (void)rollback_forget(runtime->rollback);
+    return true;
 }
 
 bool runtime_aim(struct runtime *runtime, const char *target, struct fault *fault)
 {
-    if (!set_target(runtime, target, "", "", fault))
-        return false;
-    if (runtime->rollback)
-        rollback_forget(runtime->rollback);
-    return true;
+    return set_target(runtime, target, life_keeps_copies(runtime->config.facts->life), fault);
 }
 
 bool runtime_forget_way_back(struct runtime *runtime, struct fault *fault)
 {
-    return runtime_aim(runtime, runtime->target, fault);
-}
-
-bool runtime_recall_way_back(struct runtime *runtime, const char *previous, const char *backup)
-{
-    return runtime_save_note(runtime, runtime->target, previous, "") &&
-           rollback_recall_backup(runtime->rollback, backup);
-}
-
-const char *runtime_get_backup_name(const struct runtime *runtime)
-{
-    return runtime->rollback ? rollback_get_backup_name(runtime->rollback) : "";
+    return set_target(runtime, runtime->target, false, fault);
 }
 
 const char *runtime_way_back(const struct runtime *runtime)
@@ -82,11 +71,6 @@ const char *runtime_way_back(const struct runtime *runtime)
     if (!*runtime->previous)
         return runtime_version(runtime);
     return id && runtime->driver->takes_image ? id + 1 : runtime->previous;
-}
-
-bool runtime_aim_instead(struct runtime *runtime, const char *target, struct fault *fault)
-{
-    return set_target(runtime, target, runtime->previous, runtime->word, fault);
 }
 
 const char *runtime_previous(const struct runtime *runtime)

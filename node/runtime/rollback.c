@@ -34,9 +34,7 @@
 
 struct rollback {
     struct runtime *runtime;
-    const struct runtime_driver *driver;
     const struct runtime_config *config;
-    void *state;
     char saved_settings[PLACE_MAX];
     char name[BACKUP_NAME_MAX]; /* of the backup; "": there is none */
     char last[BACKUP_NAME_MAX]; /* a name that the next one must not have */
@@ -55,7 +53,6 @@ struct rollback {
     struct signer_watch signer;
     struct backup_run *tidy, *look, *version_copy;
     struct early_backup ahead;
-    char checked_target[RUNTIME_TARGET_MAX];
 };
 
 /* --- the backup's name --- */
@@ -65,7 +62,7 @@ struct rollback {
  * record, since those drivers need that slot themselves. */
 static void load_backup_name(struct rollback *rollback)
 {
-    if (rollback->driver->keeps_tree)
+    if (rollback->runtime->driver->keeps_tree)
         snprintf(rollback->name, sizeof rollback->name, "%.63s", runtime_kept(rollback->runtime));
     else
         record_load_text(rollback->config->dir, RECORD_BACKUP, rollback->name,
@@ -78,14 +75,19 @@ static void load_backup_name(struct rollback *rollback)
 static bool save_backup_name(struct rollback *rollback, const char *name)
 {
     snprintf(rollback->name, sizeof rollback->name, "%s", name);
-    return rollback->driver->keeps_tree
+    return rollback->runtime->driver->keeps_tree
                ? runtime_keep(rollback->runtime, name)
                : record_save_part(rollback->config->dir, RECORD_BACKUP, json_string(name), NULL);
 }
 
-const char *rollback_get_backup_name(const struct rollback *rollback)
+const char *runtime_get_backup_name(const struct runtime *runtime)
 {
-    return rollback->name;
+    return runtime->rollback ? runtime->rollback->name : "";
+}
+
+bool runtime_has_backup(const struct runtime *runtime)
+{
+    return *runtime_get_backup_name(runtime) != '\0';
 }
 
 /* Returns whether the agent's folder has a copy of the previous version's config files. */
@@ -95,8 +97,8 @@ static bool has_saved_settings(const struct rollback *rollback)
     return access(rollback->saved_settings, F_OK) == 0;
 }
 
-/* Removes the saved settings and forgets the backup's name. The settings are renamed first, so that half of them never look complete. */
-static bool forget_copies(struct rollback *rollback)
+/* The settings are renamed first, so that half of them never look complete. */
+bool rollback_forget(struct rollback *rollback)
 {
     RIGHTS_OF_AGENT(rollback->config->dir);
     char part[PLACE_MAX + 8];
@@ -107,17 +109,18 @@ static bool forget_copies(struct rollback *rollback)
     return !*rollback->name || save_backup_name(rollback, "");
 }
 
-void rollback_forget(struct rollback *rollback)
+bool runtime_recall_way_back(struct runtime *runtime, const char *previous, const char *backup)
 {
-    (void)forget_copies(rollback);
-}
-
-bool rollback_recall_backup(struct rollback *rollback, const char *name)
-{
-    return forget_copies(rollback) && save_backup_name(rollback, name);
+    return runtime_save_note(runtime, runtime->target, previous, "") &&
+           rollback_forget(runtime->rollback) && save_backup_name(runtime->rollback, backup);
 }
 
 /* --- what there is to keep --- */
+
+static bool is_on_trial(const struct rollback *rollback)
+{
+    return life_keeps_previous(rollback->config->facts->life);
+}
 
 static const char *get_home(const struct rollback *rollback)
 {
@@ -125,44 +128,51 @@ static const char *get_home(const struct rollback *rollback)
 }
 
 /* Finds cosmovisor's tree. Returns false if the driver uses none. */
-static bool find_tree(const struct rollback *rollback, struct cosmovisor *tree)
+static bool find_tree(const struct runtime *runtime, struct cosmovisor *tree)
 {
-    return rollback->driver->keeps_tree && cosmovisor_find(tree, rollback->config->settings, NULL);
+    return runtime->driver->keeps_tree && cosmovisor_find(tree, runtime->config.settings, NULL);
 }
 
-bool rollback_makes_backups(const struct rollback *rollback)
+bool runtime_makes_backups(const struct runtime *runtime)
 {
-    const char *home = get_home(rollback);
+    const char *home = runtime->rollback ? get_home(runtime->rollback) : NULL;
     char path[PLACE_MAX];
     uint32_t count = 0;
     snprintf(path, sizeof path, "%s/data", home ? home : "");
     bool there = home && (access(path, F_OK) == 0 || errno == EACCES);
-    return there && backup_count(rollback->config->settings, &count, NULL) && count > 0;
+    return there && backup_count(runtime->config.settings, &count, NULL) && count > 0;
 }
 
-/* An upgrade's binary that is replaced after its height is no patch: nothing returns from there. */
-bool rollback_is_patched(const struct rollback *rollback)
+/* Returns whether the installed version's folder differs from the copy that the agent has saved. An upgrade's binary that is replaced
+ * after its height is no patch: nothing returns from there. */
+static bool is_patched(const struct runtime *runtime)
 {
     struct cosmovisor tree;
-    return !rollback->config->facts->at_height && find_tree(rollback, &tree) &&
-           version_is_patched(&tree, runtime_installed(rollback->runtime));
+    return !runtime->config.facts->at_height && find_tree(runtime, &tree) &&
+           version_is_patched(&tree, runtime_installed(runtime));
+}
+
+bool runtime_leads_back(const struct runtime *runtime)
+{
+    return *runtime->previous &&
+           (strcmp(runtime->previous, runtime_installed(runtime)) != 0 || is_patched(runtime));
 }
 
 /* With cosmovisor's tree, the target's binary has to exist, or for "" and the current version, its files must have been replaced in place. */
-bool rollback_changes_version(const struct rollback *rollback, const char *target)
+bool runtime_changes_version(const struct runtime *runtime, const char *target)
 {
     struct cosmovisor tree;
     char path[COSMOVISOR_PATH_MAX];
-    if (!find_tree(rollback, &tree))
-        return *target && strcmp(target, runtime_installed(rollback->runtime)) != 0;
+    if (!find_tree(runtime, &tree))
+        return runtime->rollback && *target && strcmp(target, runtime_installed(runtime)) != 0;
     if (!*target || cosmovisor_is_current(&tree, target))
-        return rollback_is_patched(rollback);
+        return is_patched(runtime);
     return cosmovisor_binary(&tree, target, path, NULL);
 }
 
-static bool needs_backup(const struct rollback *rollback, const char *target)
+static bool needs_backup(const struct runtime *runtime, const char *target)
 {
-    return rollback_makes_backups(rollback) && rollback_changes_version(rollback, target);
+    return runtime_makes_backups(runtime) && runtime_changes_version(runtime, target);
 }
 
 /* --- work on a thread --- */
@@ -196,9 +206,9 @@ static void on_tidied(void *owner, bool ok, const char *text)
 static void tidy_backups(struct rollback *rollback, enum backup_sacrifice sacrifice)
 {
     struct backup_run_config config = describe_run(rollback, on_tidied);
-    const char *older = rollback->config->facts->older_backup;
+    const char *older = life_get_older_backup(rollback->config->facts->life);
     config.sacrifice = sacrifice;
-    if (!rollback->tidy && rollback_makes_backups(rollback))
+    if (!rollback->tidy && runtime_makes_backups(rollback->runtime))
         (void)!backup_run(&rollback->tidy, &config, BACKUP_TIDY, *older ? older : rollback->name,
                           NULL);
 }
@@ -209,8 +219,9 @@ static void make_room(struct rollback *rollback)
 {
     char data[PLACE_MAX];
     bool was_full = rollback->is_disk_full;
-    bool keeps_latest = rollback->config->facts->is_switch_unproven;
-    if (!rollback_makes_backups(rollback))
+    const struct life *life = rollback->config->facts->life;
+    bool keeps_latest = life->stage == LIFE_FINAL && (life->is_upgraded || *rollback->name);
+    if (!runtime_makes_backups(rollback->runtime))
         return;
     snprintf(data, sizeof data, "%s/data", get_home(rollback));
     rollback->is_disk_full = backup_is_full(data);
@@ -228,7 +239,7 @@ static void make_room(struct rollback *rollback)
 static void renew_reserve(const struct rollback *rollback)
 {
     struct backup backup;
-    if (rollback_makes_backups(rollback) &&
+    if (runtime_makes_backups(rollback->runtime) &&
         backup_open_home(&backup, rollback->config->settings, NULL) &&
         !backup_has_reserve(&backup) && !swap_has_record(backup.tree.home))
         backup_reserve_room(&backup);
@@ -243,7 +254,7 @@ static void refresh_version_copy(struct rollback *rollback)
     const char *version = runtime_installed(rollback->runtime);
     struct cosmovisor tree;
     char path[COSMOVISOR_PATH_MAX];
-    if (rollback->version_copy || !find_tree(rollback, &tree))
+    if (rollback->version_copy || !find_tree(rollback->runtime, &tree))
         return;
     bool is_outdated = rollback->config->facts->is_in_sync &&
                        runtime_sees_node(rollback->runtime) && version_is_patched(&tree, version) &&
@@ -259,7 +270,7 @@ static void copy_version_on_trial(struct rollback *rollback)
 {
     const struct backup_run_config config = describe_run(rollback, NULL);
     struct cosmovisor tree;
-    if (!rollback->version_copy && find_tree(rollback, &tree) &&
+    if (!rollback->version_copy && find_tree(rollback->runtime, &tree) &&
         version_needs_trial_copy(&tree, runtime_installed(rollback->runtime)))
         (void)!backup_run(&rollback->version_copy, &config, BACKUP_COPY_VERSION_ON_TRIAL, NULL,
                           NULL);
@@ -275,7 +286,7 @@ static void on_upkeep(void *owner)
     if (!rollback->is_idle)
         return;
     renew_reserve(rollback);
-    if (rollback->config->facts->trial) {
+    if (is_on_trial(rollback)) {
         copy_version_on_trial(rollback);
         return;
     }
@@ -306,51 +317,49 @@ static void on_signer_tick(void *owner)
 {
     struct rollback *rollback = owner;
     follow_signer(rollback);
-    if (rollback->config->facts->trial)
+    if (is_on_trial(rollback))
         wake_set(rollback->signer_tick, SIGNER_MS);
 }
 
 void rollback_idle(struct rollback *rollback, bool idle)
 {
-    bool is_on_trial = rollback->config->facts->trial;
-    bool has_passed = rollback->was_on_trial && !is_on_trial;
+    bool has_passed = rollback->was_on_trial && !is_on_trial(rollback);
     if (idle && (!rollback->is_idle || has_passed) && rollback->upkeep)
         wake_set(rollback->upkeep, 0);
-    if (is_on_trial && !rollback->was_on_trial && rollback->signer_tick)
+    if (is_on_trial(rollback) && !rollback->was_on_trial && rollback->signer_tick)
         wake_set(rollback->signer_tick, 0);
     rollback->is_idle = idle;
-    rollback->was_on_trial = is_on_trial;
+    rollback->was_on_trial = is_on_trial(rollback);
 }
 
 /* Continues with the driver's check of the target if a backup can be made. Otherwise the check fails. */
 static void on_backup_checked(void *owner, bool ok, const char *text)
 {
-    struct rollback *rollback = owner;
+    struct runtime *runtime = ((struct rollback *)owner)->runtime;
     if (ok)
-        rollback->driver->check(rollback->state, rollback->checked_target);
+        runtime->driver->check(runtime->state, runtime->checked_target);
     else
-        runtime_checked(rollback->runtime, false, RUNTIME_NO_BACKUP, text);
+        runtime_checked(runtime, false, RUNTIME_NO_BACKUP, text);
 }
 
 /* A plain restart is never refused for want of a backup, even if the version's folder has changed. */
-void rollback_check(struct rollback *rollback, void *driver, const char *target)
+void rollback_check(struct rollback *rollback)
 {
     const struct backup_run_config config = describe_run(rollback, on_backup_checked);
     struct fault fault;
-    rollback->state = driver;
-    snprintf(rollback->checked_target, sizeof rollback->checked_target, "%s", target);
+    const char *target = rollback->runtime->checked_target;
     backup_run_stop(&rollback->look);
-    if (!needs_backup(rollback, target) || runtime_is_installed(rollback->runtime, target))
-        rollback->driver->check(driver, target);
+    if (!needs_backup(rollback->runtime, target) || runtime_is_installed(rollback->runtime, target))
+        on_backup_checked(rollback, true, "");
     else if (!backup_run(&rollback->look, &config, BACKUP_LOOK, NULL, &fault))
         on_backup_checked(rollback, false, fault.text);
 }
 
-void rollback_ahead(struct rollback *rollback, const char *target)
+void runtime_ahead(struct runtime *runtime, const char *target)
 {
-    if (needs_backup(rollback, target))
-        early_backup_start(&rollback->ahead, rollback->runtime, rollback->config->loop,
-                           rollback->config->settings, target, rollback->last);
+    if (runtime->phase == PHASE_IDLE && needs_backup(runtime, target))
+        early_backup_start(&runtime->rollback->ahead, runtime, runtime->config.loop,
+                           runtime->config.settings, target, runtime->rollback->last);
 }
 
 /* --- before a version is installed --- */
@@ -365,7 +374,7 @@ static void append_to_summary(struct rollback *rollback, const char *prefix, con
 }
 
 /* Returns whether the present step installs a different version, before which settings or data must
- * be backed up. That excludes a rollback and RUNTIME_BACKUP_NONE. An attempt keeps the data itself. */
+ * be backed up. That excludes a rollback, and a further version for one upgrade. An attempt keeps the data itself. */
 static bool must_back_up(const struct rollback *rollback)
 {
     const struct runtime_job *job = rollback->job;
@@ -373,9 +382,9 @@ static bool must_back_up(const struct rollback *rollback)
     if (job->upgrade)
         return job->step == STEP_REINIT && !job->back && get_home(rollback);
     return job->step == STEP_REINIT && !rollback->returns &&
-           rollback->config->facts->backup != RUNTIME_BACKUP_NONE &&
-           rollback_changes_version(rollback, job->target) &&
-           (keeps_settings || rollback_makes_backups(rollback));
+           !(job->is_switch && life_awaits_upgrade(rollback->config->facts->life)) &&
+           runtime_changes_version(rollback->runtime, job->target) &&
+           (keeps_settings || runtime_makes_backups(rollback->runtime));
 }
 
 /* Continues with the driver's step after the backup, or fails the step if a required backup could not be made. */
@@ -415,14 +424,14 @@ static void back_up_then_continue(struct rollback *rollback)
     config.saved_settings =
         facts->at_height && !rollback->job->upgrade ? NULL : rollback->saved_settings;
     config.node = (struct backup_node){.height = facts->shown, .health = facts->health};
-    if (rollback->driver->takes_image &&
-        !facts->is_given_up) /* or the data are its predecessor's */
+    if (rollback->runtime->driver->takes_image &&
+        facts->life->stage != LIFE_RETURNING) /* or the data are its predecessor's */
         snprintf(config.node.version, sizeof config.node.version, "%s",
                  runtime_version(rollback->runtime));
     config.precedes_patch = true;
     rollback->is_copying = true;
     rollback->has_noted =
-        !*rollback->name && !rollback->job->upgrade && rollback_makes_backups(rollback);
+        !*rollback->name && !rollback->job->upgrade && runtime_makes_backups(rollback->runtime);
     if (rollback->has_noted) {
         early_backup_take_name(&rollback->ahead, rollback->last, name);
         memcpy(rollback->last, name, sizeof name);
@@ -452,13 +461,14 @@ void rollback_hurry(struct rollback *rollback)
 static bool must_restore(const struct rollback *rollback)
 {
     const struct runtime_job *job = rollback->job;
-    bool replaces_failed = job->step == STEP_REINIT && rollback->config->facts->is_given_up;
+    bool replaces_failed =
+        job->step == STEP_REINIT && rollback->config->facts->life->stage == LIFE_RETURNING;
     if (job->upgrade)
         return job->step == STEP_REINIT && job->back && has_saved_settings(rollback);
     if (!(rollback->returns || replaces_failed))
         return false;
     return *rollback->name || has_saved_settings(rollback) ||
-           (*job->previous && rollback_is_patched(rollback));
+           (*job->previous && is_patched(rollback->runtime));
 }
 
 /* Forgets the restored backup and continues the step. A failed restore ends the step as failed,
@@ -473,7 +483,7 @@ static void on_restored(void *owner, bool ok, const char *text)
     }
     append_to_summary(rollback,
                       ok ? "" : "the data stay as the other version has left them: ", text);
-    if (ok && !forget_copies(rollback))
+    if (ok && !rollback_forget(rollback))
         runtime_progress(rollback->runtime, -1,
                          "the backup's name stays noted: if this step is requested again, the data "
                          "are restored again");
@@ -495,11 +505,13 @@ static void restore_then_continue(struct rollback *rollback)
     rollback->is_copying = false;
     config.agent_dir = rollback->config->dir;
     bool is_older =
-        *rollback->name && strcmp(rollback->name, rollback->config->facts->older_backup) == 0;
+        *rollback->name &&
+        strcmp(rollback->name, life_get_older_backup(rollback->config->facts->life)) == 0;
     if (has_saved_settings(rollback) || !(rollback->config->facts->at_height || is_older))
         config.saved_settings = rollback->saved_settings;
-    config.version =
-        rollback->returns && rollback->driver->keeps_tree && *job->previous ? job->previous : NULL;
+    config.version = rollback->returns && rollback->runtime->driver->keeps_tree && *job->previous
+                         ? job->previous
+                         : NULL;
     config.is_only_if_changed =
         !job->upgrade && *job->previous && !runtime_leads_back(rollback->runtime);
     if (!backup_run(&rollback->run, &config, BACKUP_RESTORE, rollback->name, &fault))
@@ -518,7 +530,7 @@ static bool has_to_stop_first(const struct rollback *rollback, bool is_first_ste
     bool runs = health == RUNTIME_UP || health == RUNTIME_STARTING;
     if (rollback->job->step == STEP_RESTORE)
         return get_home(rollback) != NULL;
-    if (rollback->driver->runs_commands)
+    if (rollback->runtime->driver->runs_commands)
         runs = health != RUNTIME_DOWN && get_home(rollback) &&
                (is_first_step || node_progress_has_locked_databases(get_home(rollback))) &&
                !settings_bool(rollback->config->settings, SETTING_COMMAND_REBOOTS_HOST);
@@ -528,16 +540,19 @@ static bool has_to_stop_first(const struct rollback *rollback, bool is_first_ste
 /* Returns whether the stop before an installation has found no node, at which many commands fail. */
 static bool was_nothing_to_stop(const struct rollback *rollback)
 {
-    return rollback->driver->runs_commands && rollback->job->step != STEP_RESTORE &&
+    return rollback->runtime->driver->runs_commands && rollback->job->step != STEP_RESTORE &&
            !node_progress_has_locked_databases(get_home(rollback));
 }
 
-void rollback_step(struct rollback *rollback, void *driver, const struct runtime_job *job)
+void rollback_step(struct rollback *rollback, const struct runtime_job *job)
 {
     bool is_first_step = !rollback->job;
-    rollback->state = driver;
+    bool names_previous = job->step == STEP_REINIT && *job->previous &&
+                          strcmp(job->target, job->previous) == 0 &&
+                          !runtime_is_installed(rollback->runtime, job->target);
     rollback->job = job;
-    rollback->returns = runtime_goes_back(rollback->runtime, job);
+    rollback->returns =
+        !job->upgrade && !job->is_switch && (job->step == STEP_RESTORE || names_previous);
     rollback->data_summary[0] = '\0';
     rollback->is_idle = false;
     follow_signer(rollback);
@@ -546,10 +561,9 @@ void rollback_step(struct rollback *rollback, void *driver, const struct runtime
         wake_set(rollback->signer_tick, SIGNER_MS);
     if (job->upgrade && *rollback->name) /* its data are from before the halt */
         (void)save_backup_name(rollback, "");
-    if (job->step == STEP_STOP && !job->upgrade && !rollback->config->facts->trial &&
-        !rollback->config->facts->is_restart &&
-        rollback->config->facts->backup != RUNTIME_BACKUP_SAME)
-        rollback_forget(rollback);
+    if (job->step == STEP_STOP && !job->upgrade && !rollback->config->facts->is_restart &&
+        !life_keeps_copies(rollback->config->facts->life))
+        (void)rollback_forget(rollback);
     if (!has_to_stop_first(rollback, is_first_step)) {
         restore_then_continue(rollback);
         return;
@@ -557,7 +571,7 @@ void rollback_step(struct rollback *rollback, void *driver, const struct runtime
     rollback->stop = *job;
     rollback->stop.step = STEP_STOP;
     rollback->is_stopping = true;
-    rollback->driver->step(driver, &rollback->stop);
+    rollback->runtime->driver->step(rollback->runtime->state, &rollback->stop);
 }
 
 bool rollback_ended(struct rollback *rollback, bool ok, char *text, size_t room)
@@ -593,8 +607,8 @@ void rollback_sync_step(const struct rollback *rollback, enum coord_step_kind st
     if (!home || (step != STEP_REINIT && step != STEP_RESTORE))
         return;
     snprintf(config, sizeof config, "%s/config", home);
-    enum setting reinit = rollback->driver->reinit;
-    bool has_run_commands = rollback->driver->runs_commands ||
+    enum setting reinit = rollback->runtime->driver->reinit;
+    bool has_run_commands = rollback->runtime->driver->runs_commands ||
                             (reinit != 0 && settings_given(rollback->config->settings, reinit)) ||
                             is_hook_set(rollback, runtime_step_hooks[step].pre) ||
                             is_hook_set(rollback, runtime_step_hooks[step].post);
@@ -615,15 +629,14 @@ static void settle_restore(const struct rollback *rollback)
         (void)!restore_settle(&backup, false, NULL);
 }
 
-struct rollback *rollback_create(struct runtime *runtime, const struct runtime_driver *driver,
-                                 const struct runtime_config *config)
+struct rollback *rollback_create(struct runtime *runtime)
 {
-    if (!driver->starts)
+    const struct runtime_config *config = &runtime->config;
+    if (!runtime->driver->starts)
         return NULL;
     struct rollback *rollback = calloc(1, sizeof *rollback);
     assert(rollback);
     rollback->runtime = runtime;
-    rollback->driver = driver;
     rollback->config = config;
     rollback->upkeep = wake_create(config->loop, on_upkeep, rollback);
     rollback->signer_tick = wake_create(config->loop, on_signer_tick, rollback);

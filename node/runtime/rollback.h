@@ -18,19 +18,18 @@
 struct rollback;
 
 /* Creates the runtime's rollback state, and finishes a restore that was interrupted. Returns NULL
- * if the agent starts no node. What `config` points to is borrowed. */
-struct rollback *rollback_create(struct runtime *runtime, const struct runtime_driver *driver,
-                                 const struct runtime_config *config);
+ * if the agent starts no node. */
+struct rollback *rollback_create(struct runtime *runtime);
 void rollback_destroy(struct rollback **rollback);
 
-/* Checks that a backup can be made if installing `target` needs one, then lets the driver check the
+/* Checks that a backup can be made if installing the runtime's checked target needs one, then lets the driver check the
  * target. The result goes to runtime_checked(). */
-void rollback_check(struct rollback *rollback, void *driver, const char *target);
+void rollback_check(struct rollback *rollback);
 
 /* Begins a step of the driver, such as stop or install. If it changes the version, this first stops
  * the node, and restores or backs up its files on a thread. runtime_drive() then runs the driver's
  * part. A STOP forgets the previous backup, unless a version is on trial. */
-void rollback_step(struct rollback *rollback, void *driver, const struct runtime_job *job);
+void rollback_step(struct rollback *rollback, const struct runtime_job *job);
 
 /* Handles the end of a driver's step. Returns true if that was only the stop that rollback_step()
  * has put first, and the real step now continues. Returns false if the step is over; after a
@@ -44,31 +43,13 @@ void rollback_sync_step(const struct rollback *rollback, enum coord_step_kind st
 /* Cancels a backup in progress, and ends its step as failed. A restore continues. */
 void rollback_hurry(struct rollback *rollback);
 
-/* Starts an early backup while the node still runs, if installing `target` needs a backup. Further
- * calls for the same target do nothing. */
-void rollback_ahead(struct rollback *rollback, const char *target);
-
 /* Deletes the saved settings of the previous version and forgets its backup's name, so that no
- * rollback restores them. The backup stays on disk. */
-void rollback_forget(struct rollback *rollback);
+ * rollback restores them. The backup stays on disk. Returns false if that cannot be noted. */
+bool rollback_forget(struct rollback *rollback);
 
 /* Records whether the node is meant to run, with no turn or maintenance in progress. Only then does
  * the periodic upkeep work: it reserves disk space, saves the version's folder and frees a full
  * disk. It runs at once when that state begins, or a version passes its trial. */
 void rollback_idle(struct rollback *rollback, bool idle);
-
-/* Returns the name of the backup to return to, or "". */
-const char *rollback_get_backup_name(const struct rollback *rollback);
-/* Makes an earlier backup the one to return to. Returns false if that cannot be noted. */
-MUST_CHECK bool rollback_recall_backup(struct rollback *rollback, const char *name);
-
-/* Returns whether the node has a data folder, and the settings ask for backups. */
-bool rollback_makes_backups(const struct rollback *rollback);
-/* Returns whether installing `target` gives the node a different version. */
-bool rollback_changes_version(const struct rollback *rollback, const char *target);
-
-/* Returns whether the installed version's files were replaced in place: its folder differs from the
- * copy that the agent has saved for a rollback. Always false during an upgrade at a height. */
-bool rollback_is_patched(const struct rollback *rollback);
 
 #endif

@@ -94,12 +94,12 @@ void runtime_ended(struct runtime *runtime, bool ok, const char *format, ...)
 /* Before anything is touched, by a hook or the driver, it is noted what there is. */
 static bool step_note(struct runtime *runtime)
 {
-    bool keeps_backup = /* whose name is this driver's word */
-        runtime->driver->keeps_tree && runtime->config.facts->backup == RUNTIME_BACKUP_SAME;
+    const struct life *life = runtime->config.facts->life;
+    bool keeps_word =
+        runtime->driver->keeps_tree ? life_keeps_copies(life) : life_keeps_previous(life);
     if (runtime->config.facts->is_restart)
         return true;
-    if (runtime->job.step == STEP_STOP && !runtime->config.facts->trial && !keeps_backup &&
-        (*runtime->previous || *runtime->word))
+    if (runtime->job.step == STEP_STOP && !keeps_word && (*runtime->previous || *runtime->word))
         return runtime_save_note(runtime, runtime->target, "", "");
     const char *installed = runtime_installed(runtime);
     if (runtime->job.step == STEP_REINIT && !*runtime->previous && *installed)
@@ -118,7 +118,7 @@ static void step_drive(struct runtime *runtime)
     else if (stays_ms > 0)
         wake_set(runtime->wake, stays_ms);
     else if (runtime->rollback)
-        rollback_step(runtime->rollback, runtime->state, &runtime->job);
+        rollback_step(runtime->rollback, &runtime->job);
     else
         runtime_drive(runtime);
 }
@@ -339,15 +339,9 @@ void runtime_check(struct runtime *runtime, const char *target, bool returns,
     else if (!hook_check_all_commands(runtime->config.settings, &fault))
         runtime_checked(runtime, false, "%s", fault.text);
     else if (runtime->rollback && !returns)
-        rollback_check(runtime->rollback, runtime->state, target);
+        rollback_check(runtime->rollback);
     else
         runtime->driver->check(runtime->state, target);
-}
-
-void runtime_ahead(struct runtime *runtime, const char *target)
-{
-    if (runtime->rollback && runtime->phase == PHASE_IDLE)
-        rollback_ahead(runtime->rollback, target);
 }
 
 void runtime_checked(struct runtime *runtime, bool ok, const char *format, ...)
@@ -503,7 +497,7 @@ struct runtime *runtime_create(const struct runtime_config *config, struct fault
     assert(runtime->dir);
     runtime->config.dir = runtime->dir;
     runtime_read_note(runtime, config->kept);
-    runtime->rollback = rollback_create(runtime, driver, &runtime->config);
+    runtime->rollback = rollback_create(runtime);
     if (!runtime->wake)
         (void)fault_set(fault, "the runtime cannot be begun: no more descriptors");
     else
@@ -621,35 +615,6 @@ bool runtime_is_installed(const struct runtime *runtime, const char *target)
     return !*target || strcmp(target, runtime_installed(runtime)) == 0 ||
            (runtime->driver->keeps_tree && cosmovisor_find(&tree, runtime->config.settings, NULL) &&
             cosmovisor_is_current(&tree, target));
-}
-
-bool runtime_leads_back(const struct runtime *runtime)
-{
-    return *runtime->previous && (strcmp(runtime->previous, runtime_installed(runtime)) != 0 ||
-                                  (runtime->rollback && rollback_is_patched(runtime->rollback)));
-}
-
-bool runtime_goes_back(const struct runtime *runtime, const struct runtime_job *job)
-{
-    bool names_previous = job->step == STEP_REINIT && *job->previous &&
-                          strcmp(job->target, job->previous) == 0 &&
-                          !runtime_is_installed(runtime, job->target);
-    return !job->upgrade && !job->is_switch && (job->step == STEP_RESTORE || names_previous);
-}
-
-bool runtime_has_backup(const struct runtime *runtime)
-{
-    return *runtime_get_backup_name(runtime) != '\0';
-}
-
-bool runtime_makes_backups(const struct runtime *runtime)
-{
-    return runtime->rollback && rollback_makes_backups(runtime->rollback);
-}
-
-bool runtime_changes_version(const struct runtime *runtime, const char *target)
-{
-    return runtime->rollback && rollback_changes_version(runtime->rollback, target);
 }
 
 const char *runtime_version(const struct runtime *runtime)

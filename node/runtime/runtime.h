@@ -61,7 +61,7 @@
 
 #include <czmq.h>
 
-#include "coord/coord.h"
+#include "coord/life.h"
 #include "node/settings/settings.h"
 #include "coord/start.h"
 #include "node/backup/node_health.h"
@@ -76,13 +76,6 @@
 #define RUNTIME_NO_BACKUP                                                                          \
     "nothing is installed without a backup of the data (process.backups = 0: none is made): %s"
 
-/* Which backup an installation gets. */
-enum runtime_backup {
-    RUNTIME_BACKUP_NEW,
-    RUNTIME_BACKUP_SAME, /* it is tried again, and keeps that of the first try */
-    RUNTIME_BACKUP_NONE, /* it replaces an upgrade's version, whose backup is the one that counts */
-};
-
 /* What hooks and commands are told; the agent keeps it up to date. */
 struct runtime_facts {
     char chain_id[64];
@@ -91,20 +84,14 @@ struct runtime_facts {
     uint64_t shown;   /* our node's latest block, for the driver alone; 0: not known */
     uint32_t attempt; /* from 1: failures so far and one, with a version on trial its exits */
     bool plain; /* the program that is installed next is known to have no command `pre-upgrade` */
-    bool trial; /* a version is on trial: a STOP does not forget the one before it */
-    bool is_given_up;                  /* and it has failed: a further one does not get its data */
-    char on_trial[RUNTIME_TARGET_MAX]; /* its name, or "" */
-    bool at_height; /* the steps are an upgrade's, from which nothing returns by itself */
+    const struct life *life; /* of the version */
+    bool at_height;          /* the steps are an upgrade's, from which nothing returns by itself */
     enum backup_health health;     /* of the node, before it was stopped */
     bool is_switch;                /* the step is one of the switch at a height */
     char plan[RUNTIME_TARGET_MAX]; /* that upgrade, or the one to undo; "" for a restart */
-    enum runtime_backup backup;
-    /* The backup from before a patch that is being undone after its trial, or "". It is kept, and returns without its settings. */
-    char older_backup[RUNTIME_WORD_MAX];
     bool is_restart;   /* the step only restarts the node: it has no target, and forgets nothing */
     bool is_migrating; /* the version on trial is busy, and has not opened its RPC yet */
-    bool is_switch_unproven; /* the version of an upgrade's height has not succeeded yet */
-    bool is_in_sync;         /* the node follows the chain now */
+    bool is_in_sync;   /* the node follows the chain now */
     bool has_logged_failure; /* since its latest block */
     bool is_silent;          /* it does not answer, and its log shows no failure */
     bool must_not_sign; /* its key signs elsewhere, so a STOP waits for no hook and no permit */
@@ -184,12 +171,9 @@ void runtime_check(struct runtime *runtime, const char *target, bool returns,
  * target is once. */
 void runtime_ahead(struct runtime *runtime, const char *target);
 
-/* From now on REINIT installs this; kept. False with a fault when it is no target or cannot be kept. Once for each
- * errand, and not after a crash in the middle of it: what stood there before the turn is forgotten. */
+/* From now on REINIT installs this; kept. False with a fault when it is no target or cannot be kept. What stood
+ * there before is forgotten, unless the life of the version keeps it. */
 MUST_CHECK bool runtime_aim(struct runtime *runtime, const char *target, struct fault *fault);
-/* The same while a version is on trial: the one before it stays the previous version, until a STOP without facts->trial. */
-MUST_CHECK bool runtime_aim_instead(struct runtime *runtime, const char *target,
-                                    struct fault *fault);
 
 const char *runtime_target(const struct runtime *runtime);
 const char *runtime_previous(const struct runtime *runtime); /* "" for none */
@@ -302,9 +286,6 @@ struct runtime_job {
     bool is_urgent;                /* it stops a node that must not sign */
     bool only_starts;              /* the driver has done the rest of the step */
 };
-
-/* The previous version returns, and its data with it: its successor may have changed them. */
-bool runtime_goes_back(const struct runtime *runtime, const struct runtime_job *job);
 
 __attribute__((format(printf, 3, 4))) void runtime_ended(struct runtime *runtime, bool ok,
                                                          const char *format, ...);

@@ -458,7 +458,8 @@ void services_step(struct services *services, const struct runtime_job *job, run
     bool reinit = job->step == STEP_REINIT;
     bool back = job->step == STEP_RESTORE || (reinit && job->back);
     bool meant = json_is_string(target) && strcmp(json_string_value(target), job->target) == 0;
-    if (job->step == STEP_STOP && !job->upgrade && !services->config.facts->trial)
+    if (job->step == STEP_STOP && !job->upgrade &&
+        !life_keeps_previous(services->config.facts->life))
         forget_services_of_last_turn(services);
     if (!back && !(reinit && meant)) {
         done(driver, true, "");

@@ -182,6 +182,7 @@ struct guard_trial {
     struct instant
         signs_since; /* in blocks of a time when no agent ran; 0: it did not sign the latest */
     bool is_proven;  /* by those */
+    uint64_t proof_height; /* a signature for this block proves an upgrade's version */
 };
 
 /* What the binary of a patch calls itself, and which version the node reports. */

@@ -102,7 +102,7 @@ static bool is_upgrade_past(const struct agent *agent, const struct halt_progres
 /* Returns whether the version is new to the node's data, and so might convert them. */
 static bool is_version_new(const struct agent *agent)
 {
-    return agent->follow.halted || agent->node.facts.is_switch_unproven ||
+    return agent->follow.halted || agent->owner.life.stage == LIFE_FINAL ||
            (guard_has_previous_version(agent) && !agent->guard.trial.evidence.has_opened);
 }
 

@@ -595,7 +595,7 @@ static void report_retried_step(const struct agent *agent, struct concerns *all)
 static const char *describe_return(const struct agent *agent)
 {
     const struct trial_record *record = &agent->guard.trial.record;
-    if (agent->core.memory.step == STEP_RESTORE || agent->owner.life.stage >= LIFE_ON_TRIAL)
+    if (agent->core.memory.step == STEP_RESTORE || life_keeps_previous(&agent->owner.life))
         return "the previous version is being restored";
     return record->is_unrestored ? "so did the restore command (check which version runs)"
                                  : "the node is back in its previous state";

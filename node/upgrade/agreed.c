@@ -33,7 +33,7 @@ static const char *find_reason_to_drop(const struct agent *agent,
     if (record->stage == AGREED_PLANNED && voted && (uint64_t)voted->height == record->plan.height)
         return "the chain has scheduled a plan for that height, which halts the node by itself";
     if (record->stage == AGREED_HALTED && !versions_is_current(agent, &record->plan) &&
-        !switch_record_is_unfinished(&agent->upgrade->at_height.record) && sight->answers &&
+        !life_owes_install(&agent->owner.life) && sight->answers &&
         sight->applied > record->plan.height + BEYOND_BLOCKS)
         return "someone else has taken the node beyond that height";
     if (record->stage == AGREED_INSTALLED && !versions_is_current(agent, &record->plan) &&
@@ -84,8 +84,8 @@ static void follow_node(struct agent *agent, bool ours, bool is_starting)
     if (reason) {
         agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s at height %" PRIu64 " is dropped: %s",
                   next.plan.name, next.plan.height, reason);
-        if (next.stage == AGREED_INSTALLED)
-            upgrade_trial_end(agent);
+        if (next.stage == AGREED_INSTALLED && life_is_about(&agent->owner.life, &next.plan))
+            at_height_note(agent, LIFE_UPGRADE_IS_OVER, &next.plan);
         agreed_cancel_plan(&next);
     }
     agreed_judge_node(&next, &sight);
@@ -259,26 +259,14 @@ void agreed_note_turn_refusal(struct agent *agent, const char *text)
 
 /* --- the end --- */
 
-/* Returns whether the validator has signed with the installed version. The trial begins again if
- * this agent has not seen it. */
+/* Returns whether the validator has signed with the installed version. One that someone else has installed is judged from now on. */
 static bool has_trial_succeeded(struct agent *agent)
 {
-    struct agreed *agreed = agent->upgrade->agreed;
-    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    bool is_on_trial = at_height->trial.plan.height == agreed->record.plan.height;
-    if (at_height_is_switching(agent))
-        return false;
-    if (agreed->is_trial_seen)
-        return !is_on_trial;
-    if (at_height->record.stage == SWITCH_DONE &&
-        switch_record_is_about(&at_height->record, &agreed->record.plan))
-        return true;
-    if (!is_on_trial) {
-        upgrade_trial_begin(agent, &agreed->record.plan);
-        upgrade_trial_reset(agent);
-    }
-    agreed->is_trial_seen = true;
-    return false;
+    const struct height_plan *plan = &agent->upgrade->agreed->record.plan;
+    const struct life *life = &agent->owner.life;
+    if (life->upgrade.height < plan->height && !at_height_is_switching(agent))
+        at_height_note(agent, LIFE_UPGRADE_IS_FOUND, plan);
+    return !at_height_is_switching(agent) && life->stage != LIFE_FINAL;
 }
 
 /* Removes the record once the node runs as it would have without the plan. */
@@ -298,7 +286,6 @@ static void finish_if_over(struct agent *agent)
                   "upgrade %.60s is over, and nothing restarts the node after a panic: undo "
                   "Restart=%s in its unit",
                   record->plan.name, keeper_get_facts(agreed->keeper)->policy);
-    agreed->is_trial_seen = false;
     agreed->trouble.text[0] = agreed->refusal.text[0] = '\0';
     (void)agreed_commit(agent, &(struct agreed_record){.stage = AGREED_NONE});
 }

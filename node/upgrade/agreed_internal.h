@@ -30,13 +30,12 @@ struct agreed {
     struct fault refusal; /* of the turn */
     struct keeper *keeper;
     struct agreed_watch watch;
-    int64_t wanted_ms;  /* when the operator began to ask for a plan that is not taken yet */
-    int64_t edited_ms;  /* when app.toml was last changed */
-    int64_t turn_ms;    /* no turn is requested before */
-    uint64_t falls;     /* runtime_falls() at the latest poll */
-    bool is_file_set;   /* app.toml had the height that was written, at the latest look */
-    bool is_starting;   /* a start is being decided, and no node was found running */
-    bool is_trial_seen; /* this agent has seen the new version on trial */
+    int64_t wanted_ms; /* when the operator began to ask for a plan that is not taken yet */
+    int64_t edited_ms; /* when app.toml was last changed */
+    int64_t turn_ms;   /* no turn is requested before */
+    uint64_t falls;    /* runtime_falls() at the latest poll */
+    bool is_file_set;  /* app.toml had the height that was written, at the latest look */
+    bool is_starting;  /* a start is being decided, and no node was found running */
 };
 
 /* --- agreed.c --- */

@@ -56,9 +56,8 @@ static json_t *refuse_if_passed(const struct agent *agent, const struct height_p
 /* Returns whether the node has halted for the plan, and its switch has begun. */
 static bool is_switching(const struct agent *agent)
 {
-    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     return agent->upgrade->agreed->record.stage == AGREED_HALTED &&
-           (at_height_is_switching(agent) || switch_record_is_unfinished(&at_height->record));
+           (at_height_is_switching(agent) || life_owes_install(&agent->owner.life));
 }
 
 /* Returns the refusal for a plan that collides with the chain's, or with what is installed or set,

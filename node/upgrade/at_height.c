@@ -5,7 +5,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "node/home/upgrade_info.h"
+#include "node/base/durable.h"
+#include "node/base/node_options.h"
+#include "node/guard/guard.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/upgrade/agreed_internal.h"
@@ -15,7 +17,8 @@
 #include "proto/base/stranger.h"
 
 #define NEAR_BLOCKS 10
-#define RESTS_MS 5000 /* without a new block: its own settings may have stopped it */
+#define WRITTEN_MS 1500 /* a file unchanged for this long counts as complete */
+#define RESTS_MS 5000   /* without a new block: its own settings may have stopped it */
 
 /* --- the node --- */
 
@@ -25,6 +28,123 @@ static void on_upgrade_info_changed(void *owner)
 {
     sight_forget(owner);
     at_height_poll(owner);
+}
+
+/* --- the life of the version --- */
+
+static struct life_upgrade describe_upgrade(const struct agent *agent,
+                                            const struct height_plan *plan)
+{
+    return (struct life_upgrade){*plan, versions_fingerprint(agent, plan->name),
+                                 versions_read_asked_ns(agent), NULL};
+}
+
+void at_height_note(struct agent *agent, enum life_event event, const struct height_plan *plan)
+{
+    const struct life_upgrade upgrade = describe_upgrade(agent, plan);
+    (void)guard_note_upgrade(agent, event, &upgrade, NULL);
+}
+
+bool at_height_name_version(struct agent *agent, const char *target, struct fault *fault)
+{
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    struct life_upgrade upgrade = describe_upgrade(agent, &at_height->plan);
+    upgrade.named = target;
+    if (!guard_note_upgrade(agent, LIFE_VERSION_IS_BROUGHT, &upgrade, fault))
+        return false;
+    at_height->machine.again.ms = at_height->machine.pause_ms = 0;
+    if (at_height_is_switching(agent))
+        agent->callbacks.ask(agent, CAUSE_HEIGHT, WANT_SWITCH);
+    wake_set(at_height->soon, 0);
+    return true;
+}
+
+/* Returns what has become of a switch that is unfinished. With the driver `process`, the link `current` and the node's data tell.
+ * Otherwise the node is past it if someone else has upgraded it; one that halt-height stops can execute that block with the old version. */
+static enum life_event judge_unfinished_switch(const struct agent *agent)
+{
+    const struct life *life = &agent->owner.life;
+    const struct height_facts *facts = &agent->upgrade->at_height.facts;
+    bool is_supervised = agent->upgrade->at_height.is_supervised,
+         is_asked = life_is_about(life, &facts->asked);
+    if (!is_supervised && versions_is_current(agent, &life->upgrade))
+        return LIFE_UPGRADE_IS_FOUND;
+    if (is_asked ? facts->skipped : !is_supervised && !life_is_about(life, &facts->agreed))
+        return LIFE_SWITCH_IS_DROPPED;
+    if (!is_supervised || facts->node != HEIGHT_NODE_ANSWERS ||
+        facts->applied < life->upgrade.height + (!is_asked || facts->halted))
+        return LIFE_NO_EVENT;
+    return life->owed == STEP_REINIT ? LIFE_UPGRADE_IS_FOUND : LIFE_UPGRADE_IS_OVER;
+}
+
+static void log_end_of_upgrade(struct agent *agent, bool is_skipped)
+{
+    const char *name = agent->owner.life.upgrade.name,
+               *proof = "this validator signs with the new version";
+    if (agent_is_follower(agent))
+        proof = "the node is in sync with the new version";
+    else if (agent_is_ready(agent) && !agent_in_set(agent))
+        proof = "this validator is out of the set, and its node is in sync with the new version";
+    if (is_skipped)
+        agent_say(
+            agent, LEVEL_UNUSUAL,
+            "upgrade %.60s is installed, and the node is set to skip it: `stagger reboot --to` "
+            "can install the previous version",
+            name);
+    else
+        agent_say(agent, LEVEL_INFO, "upgrade %.60s has succeeded: %s", name, proof);
+}
+
+/* Ends the stage LIFE_FINAL once its version works. Until then it keeps at_height->failure current, and watches the version's file.
+ * The previous binary can run past an agreed height, but not past a voted one. */
+static void follow_new_version(struct agent *agent)
+{
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct life *life = &agent->owner.life;
+    const char *name = life->upgrade.name, *failure = NULL;
+    enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_DOWN;
+    bool runs = health == RUNTIME_UP ||
+                (health == RUNTIME_UNKNOWN && runtime_traits(agent->runtime)->runs_commands);
+    enum verdict verdict =
+        guard_judge_upgrade(agent, runs && at_height->facts.node != HEIGHT_NODE_ENDS &&
+                                       !agent->node.halted && !guard_is_signer_away(agent));
+    if (verdict == VERDICT_PASSED)
+        node_options_forget(); /* the flags of this very process count */
+    if (agent->runtime && agreed_is_plan(agreed_summarize(agent).record, &life->upgrade))
+        failure = guard_find_ignored_install(agent, *life->version ? life->version : name);
+    bool is_skipped = halt_settings_skip_height(agent->settings, life->upgrade.height);
+    if (is_skipped || (verdict == VERDICT_PASSED && !failure)) {
+        log_end_of_upgrade(agent, is_skipped);
+        at_height->failure.text[0] = '\0';
+        at_height_note(agent, LIFE_UPGRADE_IS_OVER, &life->upgrade);
+        return;
+    }
+    uint64_t file = versions_fingerprint(agent, name);
+    if (file != at_height->seen_file)
+        at_height->seen_ms = zclock_mono();
+    at_height->seen_file = file;
+    if (file > 0 && file != life->fingerprint && zclock_mono() - at_height->seen_ms >= WRITTEN_MS &&
+        versions_is_current(agent, &life->upgrade))
+        at_height_note(agent, LIFE_VERSION_IS_BROUGHT, &life->upgrade);
+    if (!agent_get_own_node(agent)->answers)
+        at_height->answers_ms = zclock_mono();
+    failure = failure ? failure : at_height_explain_verdict(agent, verdict);
+    if (!failure || *failure)
+        (void)fault_set(&at_height->failure, "%.300s", failure ? failure : "");
+}
+
+/* Brings the record up to date with the node. One that was stopped for a switch that is dropped is started as it is. */
+static void follow_life(struct agent *agent)
+{
+    const struct life *life = &agent->owner.life;
+    if (life->stage == LIFE_FINAL && !life->is_upgraded) {
+        enum life_event event = judge_unfinished_switch(agent);
+        agent->owner.owes_start |=
+            event == LIFE_SWITCH_IS_DROPPED && agent->upgrade->at_height.is_supervised;
+        at_height_note(agent, event, &life->upgrade);
+    }
+    if (life_awaits_upgrade(life))
+        follow_new_version(agent);
 }
 
 /* --- facts about the plan and the node --- */
@@ -117,7 +237,7 @@ static void remember_early_upgrade_info(struct upgrade_at_height *at_height)
 }
 
 /* Sets facts->halted and node.halted if the operator's halt-height or halt-time has stopped the node. Sets
- * facts->restart_plan if a new binary hangs or was replaced, or if those settings were removed
+ * at_height->is_stuck if a new binary hangs, or if those settings were removed
  * while the node answers: it reads them only at its start. One that has exited is started by its
  * driver. */
 static void check_halt_settings(struct agent *agent, bool ours)
@@ -137,18 +257,25 @@ static void check_halt_settings(struct agent *agent, bool ours)
     facts->halted =
         (lives || ends) && !agreed_owns_setting(agent) &&
         halt_settings_have_stopped_node(agent->settings, at_height->shown, text, sizeof text);
-    if (agent->node.halted && lives && !ends && !facts->halted)
-        facts->restart_plan = &height_restart_only;
-    agent->node.halted = facts->halted || facts->restart_plan;
-    if (!facts->restart_plan && upgrade_trial_needs_restart(agent))
-        facts->restart_plan = &at_height->trial.plan;
-    facts->keeps_version = at_height->is_supervised && !upgrade_trial_is_replaced(agent);
+    bool is_freed = agent->node.halted && lives && !ends && !facts->halted;
+    bool hangs = life_awaits_upgrade(&agent->owner.life) &&
+                 agent->guard.trial.verdict == VERDICT_NO_PROGRESS;
+    agent->node.halted = facts->halted || is_freed;
+    if (at_height->manages && !at_height->is_stuck && is_freed)
+        agent_say(
+            agent, LEVEL_INFO,
+            "the node has stopped, and no halt-height keeps it down any more: starting it again");
+    else if (!at_height->is_stuck && hangs)
+        agent_say(agent, LEVEL_INFO,
+                  "upgrade %.60s: its binary hangs, and the node is started again",
+                  agent->owner.life.upgrade.name);
+    at_height->is_stuck = at_height->manages && (is_freed || hangs);
 }
 
-/* Writes upgrade-info.json if the node's log says that its data are from after an upgrade, as
+/* Notes an upgrade as needed if the node's log says that its data are from after it, as
  * with a snapshot or a new binary that was started by hand. The old binary exits on such data
  * and writes nothing. The data might still hold an older request, which is past. */
-static void recover_upgrade_info_from_log(struct agent *agent)
+static void find_upgrade_in_log(struct agent *agent)
 {
     static const char before[] = "upgrade handler is missing for ", behind[] = " upgrade plan";
     const struct cosmovisor *tree = &agent->upgrade->program.tree;
@@ -156,10 +283,10 @@ static void recover_upgrade_info_from_log(struct agent *agent)
     const char *at = strstr(agent->node.trouble, before);
     const char *end = at ? strstr(at += strlen(before), behind) : NULL;
     struct height_plan plan = {.height = place_signed_height(tree->home)};
-    struct fault fault;
     plan.height = plan.height > 0 ? plan.height : 1;
     if (!end || end - at >= HEIGHT_NAME_MAX || facts->node != HEIGHT_NODE_ENDS ||
-        facts->asked.height >= plan.height || agent->upgrade->program.kind != VERSIONS_IN_TREE)
+        life_owes_install(&agent->owner.life) || facts->asked.height >= plan.height ||
+        agent->upgrade->program.kind != VERSIONS_IN_TREE)
         return;
     snprintf(plan.name, sizeof plan.name, "%.*s", (int)(end - at), at);
     stranger_disarm_text(plan.name);
@@ -168,11 +295,9 @@ static void recover_upgrade_info_from_log(struct agent *agent)
     if (!*plan.name || cosmovisor_is_current(tree, plan.name) ||
         (agent->upgrade->timed && fetch_is_from_plan(tree, plan.name)))
         return;
-    if (upgrade_info_write_plan(tree, &plan, "", &fault))
-        agent_say(agent, LEVEL_INFO,
-                  "the node's data are of after upgrade %.60s, and need its program", plan.name);
-    else
-        agent_say(agent, LEVEL_UNUSUAL, "%s", fault.text);
+    at_height_note(agent, LIFE_UPGRADE_IS_NEEDED, &plan);
+    agent_say(agent, LEVEL_INFO, "the node's data are of after upgrade %.60s, and need its program",
+              plan.name);
 }
 
 /* Returns the upgrade that comes next: of the chain, of a file written by hand, or an agreed one. */
@@ -188,10 +313,8 @@ static void choose_plan(struct agent *agent, const struct height_plan *due)
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     if (due->height > 0)
         at_height->plan = *due;
-    else if (at_height->trial.plan.height > 0)
-        at_height->plan = at_height->trial.plan;
-    else if (at_height_has_failed(at_height))
-        at_height->plan = at_height->machine.plan;
+    else if (agent->owner.life.stage == LIFE_FINAL)
+        at_height->plan = agent->owner.life.upgrade;
     else
         at_height->plan = find_next_plan(agent);
 }
@@ -201,14 +324,13 @@ static bool needs_node_heights(const struct agent *agent)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     const struct height_facts *facts = &at_height->facts;
-    return facts->asked.height > 0 || facts->unfinished.height > 0 || agent->node.halted ||
-           at_height->trial.plan.height > 0 ||
+    return facts->asked.height > 0 || agent->owner.life.stage == LIFE_FINAL || agent->node.halted ||
            (facts->planned.height > 0 && facts->head + 1 >= facts->planned.height) ||
            (at_height->is_supervised && !agent_get_own_node(agent)->answers);
 }
 
 /* Collects the facts for height_decide(), and sets at_height->plan to the upgrade that is due or
- * comes next. On the way it can write upgrade-info.json, judges a newly installed binary, and asks
+ * comes next. On the way it keeps the record up to date, judges a newly installed binary, and asks
  * the node for its heights. `ours` means that no turn is using the node. */
 static void gather_facts(struct agent *agent, bool ours)
 {
@@ -223,7 +345,6 @@ static void gather_facts(struct agent *agent, bool ours)
         at_height->heard_ms = zclock_mono();
     if (ours && own->ours && is_in_tree)
         upgrade_info_advance_batch(tree, own->latest.n);
-    at_height->is_repeated = supervised_is_upgrade_repeated(agent, says_so);
     *facts = (struct height_facts){.now = {zclock_mono()},
                                    .asked = versions_read_pending(agent, says_so),
                                    .says_so = says_so,
@@ -235,6 +356,7 @@ static void gather_facts(struct agent *agent, bool ours)
                                    .head = node_height_estimate_head(agent),
                                    .alone = is_only_validator(agent),
                                    .silent_ms = zclock_mono() - at_height->heard_ms,
+                                   .was_polled = agent->sight.is_silent || sight_is_fresh(agent),
                                    .stored = agent->sight.stored,
                                    .applied = agent->sight.applied};
     bool current = facts->planned.height > 0 && versions_is_current(agent, &facts->planned);
@@ -248,16 +370,16 @@ static void gather_facts(struct agent *agent, bool ours)
     facts->there = facts->asked.height > 0 && versions_is_present(agent, facts->asked.name);
     remember_early_upgrade_info(at_height);
     check_halt_settings(agent, ours);
-    recover_upgrade_info_from_log(agent);
+    find_upgrade_in_log(agent);
     facts->signed_to = facts->node == HEIGHT_NODE_ENDS ? place_signed_height(tree->home) : 0;
     if (!at_height_is_switching(agent))
-        upgrade_trial_check(agent);
+        follow_life(agent);
+    if (life_owes_install(&agent->owner.life))
+        facts->unfinished = agent->owner.life.upgrade;
     if (at_height->is_supervised)
         supervised_add_facts(agent);
     struct height_plan due = height_find_due_plan(facts);
-    if (at_height->trial.plan.height == 0 && facts->unfinished.height == 0 &&
-        facts->agreed.height == 0 &&
-        (facts->asked.height != at_height->machine.plan.height || facts->skipped))
+    if (agent->owner.life.stage != LIFE_FINAL && due.height == 0)
         at_height->failure.text[0] = '\0';
     if (!at_height_is_switching(agent))
         choose_plan(agent, &due);
@@ -288,70 +410,69 @@ static void check_upgrade_readiness(struct agent *agent)
 
 /* --- actions --- */
 
-/* Returns which backup a step of the driver `process` needs. A further try keeps that of the first,
- * which alone is from before pre-upgrade. The start after a switch resets the runtime's target. */
-static enum runtime_backup choose_backup(const struct agent *agent, const struct height_plan *plan)
+/* Notes that the node needs the scheduled plan, where it has written no upgrade-info.json. */
+static void note_needed_upgrade(struct agent *agent)
 {
-    bool is_repeated = *plan->name && strcmp(runtime_target(agent->runtime), plan->name) == 0 &&
-                       runtime_has_backup(agent->runtime);
-    return is_repeated ? RUNTIME_BACKUP_SAME : RUNTIME_BACKUP_NEW;
-}
-
-/* Writes upgrade-info.json from the chain's plan, where the node has not written it. */
-static void write_upgrade_info(struct agent *agent)
-{
-    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    const struct query_plan *next = plan_find_scheduled(agent, METHOD_AT_HEIGHT);
-    const struct height_plan *plan = &at_height->machine.plan;
-    struct fault fault;
-    if (!upgrade_info_write_plan(&agent->upgrade->program.tree, plan, next ? next->info : "",
-                                 &fault)) {
-        agent_say(agent, LEVEL_BROKEN, "%s", fault.text);
+    const struct height_facts *facts = &agent->upgrade->at_height.facts;
+    if (life_is_about(&agent->owner.life, &facts->planned) ||
+        (facts->elsewhere && agent->owner.life.stage == LIFE_FINAL))
         return;
-    }
-    at_height->machine.again.ms = 0; /* nothing has to be waited for */
-    if (at_height->facts.elsewhere)
+    at_height_note(agent, LIFE_UPGRADE_IS_NEEDED, &facts->planned);
+    if (facts->elsewhere)
         agent_say(agent, LEVEL_INFO,
-                  "upgrade %.60s is noted in process.home, where the node keeps no data",
-                  plan->name);
+                  "upgrade %.60s is noted, since the node keeps no data in process.home",
+                  facts->planned.name);
     else
         agent_say(agent, LEVEL_UNUSUAL,
                   "the node has halted at height %" PRIu64 " and has written no upgrade-info.json: "
-                  "writing it, from the chain's plan %.60s",
-                  plan->height, plan->name);
+                  "the agent goes by the chain's plan %.60s",
+                  facts->planned.height, facts->planned.name);
 }
 
-/* Marks the plan in upgrade-info.json as handled, because the node has passed its height without
+/* Makes sure that upgrade-info.json names the plan, and is synced: the new version and cosmovisor read it at each of their starts (H3).
+ * An agreed plan has none. */
+static bool provide_upgrade_info(const struct agent *agent, const struct height_plan *plan,
+                                 struct fault *fault)
+{
+    const struct cosmovisor *tree = &agent->upgrade->program.tree;
+    char path[COSMOVISOR_PATH_MAX];
+    snprintf(path, sizeof path, "%s/data/" UPGRADE_INFO_FILE, tree->home);
+    if (agreed_is_plan(agreed_summarize(agent).record, plan) ||
+        upgrade_info_read_plan(tree->home).height >= plan->height)
+        return durable_sync_path(path, fault);
+    return upgrade_info_write_plan(tree, plan, plan_read_info(agent, plan->name), fault);
+}
+
+/* Marks the plan that the node has asked for as handled, because the node has passed its height without
  * that upgrade, or someone else has installed it. */
 static void record_passed_upgrade(struct agent *agent)
 {
     const struct height_plan *asked = &agent->upgrade->at_height.facts.asked;
     struct fault fault;
-    if (agent->upgrade->program.kind != VERSIONS_IN_TREE)
-        supervised_finish_upgrade(agent, asked);
-    else if (upgrade_info_mark_handled(&agent->upgrade->program.tree, &fault))
+    bool is_in_tree = agent->upgrade->program.kind == VERSIONS_IN_TREE;
+    if (life_is_about(&agent->owner.life, asked) ||
+        (!is_in_tree && agent->owner.life.stage != LIFE_FINAL))
+        at_height_note(agent, LIFE_UPGRADE_IS_OVER, asked);
+    if (!is_in_tree)
+        return;
+    if (upgrade_info_mark_handled(&agent->upgrade->program.tree, &fault))
         agent_say(agent, LEVEL_INFO, "the node is beyond height %" PRIu64 " without upgrade %.60s",
                   asked->height, asked->name);
     else
         agent_say(agent, LEVEL_UNUSUAL, "%s", fault.text);
 }
 
-/* Logs why the node is being stopped: the upgrade's height, a replaced or hanging binary, or a
- * removed halt-height. */
 static void log_stop_reason(struct agent *agent)
 {
-    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    const struct height_plan *plan = &at_height->machine.plan;
-    if (!*plan->name)
-        agent_say(
-            agent, LEVEL_INFO,
-            "the node has stopped, and no halt-height keeps it down any more: starting it again");
-    else if (at_height->record.is_requested)
+    const struct life *life = &agent->owner.life;
+    const struct height_plan *plan = &agent->upgrade->at_height.plan;
+    if (life_owes_install(life) && *life->version)
         agent_say(agent, LEVEL_INFO, "upgrade %.60s: stopping the node, to install %s for it",
-                  plan->name, at_height->record.target);
-    else if (plan->height == at_height->trial.plan.height)
-        agent_say(agent, LEVEL_INFO, "upgrade %.60s: %s, and the node is started again", plan->name,
-                  at_height->trial.hangs ? "its binary hangs" : "its binary was replaced");
+                  plan->name, life->version);
+    else if (life_awaits_upgrade(life) && life_is_about(life, plan))
+        agent_say(agent, LEVEL_INFO,
+                  "upgrade %.60s: its binary was replaced, and the node is started again",
+                  plan->name);
     else
         agent_say(agent, LEVEL_INFO,
                   "height %" PRIu64 " has come, and upgrade %.60s with it: stopping the node, "
@@ -361,46 +482,39 @@ static void log_stop_reason(struct agent *agent)
 
 bool at_height_prepare_step(struct agent *agent, struct node_step *step, struct fault *fault)
 {
-    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    const struct height_plan *plan = &at_height->machine.plan;
+    const struct life *life = &agent->owner.life;
+    const struct height_plan *plan = &agent->upgrade->at_height.plan;
     if (step->kind == STEP_STOP)
         log_stop_reason(agent);
-    if (step->kind == STEP_START) {
-        agent->node.halted = false;
-        upgrade_trial_reset(agent);
-    }
-    snprintf(step->plan, sizeof step->plan, "%s", plan->name);
-    snprintf(step->version, sizeof step->version, "%s", plan->name);
-    if (at_height->is_supervised)
-        return supervised_begin_step(agent, step, fault);
-    step->plain = ready_lacks_preupgrade(agent->upgrade->program.ready);
-    step->backup = choose_backup(agent, plan);
-    return true;
+    if (step->kind == STEP_START)
+        at_height_note_start(agent);
+    snprintf(agent->node.facts.plan, sizeof agent->node.facts.plan, "%s", plan->name);
+    snprintf(step->version, sizeof step->version, "%s",
+             *life->version ? life->version : versions_get_target(agent, plan->name));
+    step->upgrade = describe_upgrade(agent, plan);
+    agent->node.facts.plain = ready_lacks_preupgrade(agent->upgrade->program.ready);
+    return step->kind == STEP_START || provide_upgrade_info(agent, plan, fault);
 }
 
-/* Carries out what height.c has decided: writes upgrade-info.json, records a passed upgrade, or
- * asks the owner of the node for a change. */
+void at_height_note_start(struct agent *agent)
+{
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    at_height->supervised = (struct supervised_node){.falls = runtime_falls(agent->runtime),
+                                                     .started_ms = zclock_mono()};
+    at_height->answers_ms = zclock_mono();
+    at_height->is_stuck = agent->node.halted = false;
+}
+
+/* Carries out what height.c has decided: notes an upgrade, or asks the owner of the node for a change. */
 static void perform_effect(struct agent *agent, enum height_effect effect)
 {
-    static const enum owner_goal goals[] = {[HEIGHT_SWITCH] = WANT_SWITCH,
-                                            [HEIGHT_RESTART] = WANT_RESTART,
-                                            [HEIGHT_START] = WANT_START};
-    if (effect == HEIGHT_WRITE)
-        write_upgrade_info(agent);
+    if (effect == HEIGHT_NOTE)
+        note_needed_upgrade(agent);
     else if (effect == HEIGHT_PASS)
         record_passed_upgrade(agent);
     else if (effect != HEIGHT_NOTHING)
-        agent->callbacks.ask(agent, CAUSE_HEIGHT, goals[effect]);
-}
-
-/* Tells the runtime what it needs to know before it gives up a backup or a version's copy. A switch
- * that has failed before its backup was made has not touched the data. */
-static void update_facts_for_upkeep(struct agent *agent)
-{
-    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    agent->node.facts.is_switch_unproven =
-        at_height->trial.plan.height > 0 ||
-        (at_height_has_failed(at_height) && agent->runtime && runtime_has_backup(agent->runtime));
+        agent->callbacks.ask(agent, CAUSE_HEIGHT,
+                             effect == HEIGHT_SWITCH ? WANT_SWITCH : WANT_START);
 }
 
 /* Updates node.awaits_upgrade, node.fails and follow.halted. The node awaits its upgrade between
@@ -410,11 +524,10 @@ static void publish_state(struct agent *agent)
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     bool is_unseen = agent->node.step != STEP_NONE && !at_height_is_switching(agent);
     agent->node.awaits_upgrade = at_height_has_failed(at_height) ||
-                                 at_height->trial.plan.height > 0 ||
+                                 life_awaits_upgrade(&agent->owner.life) ||
                                  height_find_due_plan(&at_height->facts).height > 0 ||
                                  (is_unseen && agent->node.awaits_upgrade);
     agent->node.fails = at_height_get_failing_name(agent) != NULL;
-    update_facts_for_upkeep(agent);
     upgrade_update_halted(agent);
 }
 
@@ -440,7 +553,6 @@ void at_height_poll(void *owner)
         at_height->plan = get_scheduled_plan(agent);
         at_height->facts.head = node_height_estimate_head(agent);
         check_halt_settings(agent, ours);
-        update_facts_for_upkeep(agent);
         upgrade_update_halted(agent);
         return;
     }
@@ -459,22 +571,11 @@ void at_height_poll(void *owner)
     prepare_near_height(agent, ours);
 }
 
-void at_height_note_step(struct agent *agent, enum coord_step_kind step)
-{
-    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    sight_forget(agent); /* that was the old program */
-    if (at_height->is_supervised)
-        supervised_end_step(agent, step);
-    if (step == STEP_REINIT && *at_height->machine.plan.name)
-        upgrade_trial_begin(agent, &at_height->machine.plan);
-    update_facts_for_upkeep(agent);
-}
-
 void at_height_end_change(struct agent *agent, bool ok, const char *text)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     struct instant now = {zclock_mono()};
-    const char *name = at_height->machine.plan.name;
+    const char *name = at_height->plan.name;
     char pause[INPUT_DURATION_MAX];
     height_end_change(&at_height->machine, now, ok);
     sight_forget(agent);
@@ -482,7 +583,7 @@ void at_height_end_change(struct agent *agent, bool ok, const char *text)
         (void)fault_set(&at_height->failure, "%s", text);
         input_duration_text(instant_since(at_height->machine.again, now), pause);
         agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s is tried again in %s", name, pause);
-    } else if (*name) {
+    } else {
         at_height->failure.text[0] = '\0';
         agent_say(agent, LEVEL_INFO,
                   "upgrade %.60s: the new version is installed; it counts as good when %s with it",
@@ -493,20 +594,30 @@ void at_height_end_change(struct agent *agent, bool ok, const char *text)
 
 /* --- opening and closing --- */
 
+/* Notes an upgrade that cosmovisor or an earlier release has installed, if the validator has not signed with it. With a remote signer
+ * the signing state shows nothing. */
+static void find_upgrade_in_tree(struct agent *agent)
+{
+    const struct cosmovisor *tree = &agent->upgrade->program.tree;
+    const struct height_plan plan = upgrade_info_read_installed(tree);
+    uint64_t signed_to = place_signed_height(tree->home);
+    if (signed_to > 0 && signed_to <= plan.height + 1 && plan.height > 0)
+        at_height_note(agent, LIFE_UPGRADE_IS_FOUND, &plan);
+}
+
 bool at_height_open(struct agent *agent, struct fault *fault)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     at_height->manages = versions_are_switched(agent->settings, NULL);
     at_height->is_supervised = at_height->manages && !runtime_driver(agent->settings)->is_parent;
-    at_height->supervised.started_ms = zclock_mono();
-    if (at_height->is_supervised)
-        at_height->record = switch_record_load(agent_dir(agent));
-    if (at_height->manages) {
+    at_height->supervised.started_ms = at_height->answers_ms = zclock_mono();
+    if (at_height->manages)
         at_height->asked =
             watch_create(agent->loop, UPGRADE_INFO_FILE, on_upgrade_info_changed, agent);
-        upgrade_trial_resume(agent);
-        update_facts_for_upkeep(agent);
-    }
+    if (at_height->manages && !at_height->is_supervised)
+        find_upgrade_in_tree(agent);
+    if (!at_height->manages && agent->owner.life.stage == LIFE_FINAL) /* by a new setting */
+        at_height_note(agent, LIFE_SWITCH_IS_DROPPED, &agent->owner.life.upgrade);
     return wake_open(&at_height->soon, agent->loop, at_height_poll, agent, fault);
 }
 

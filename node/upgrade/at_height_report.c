@@ -3,27 +3,49 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "node/guard/guard.h"
 #include "node/home/places.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
 #include "node/guard/witness.h"
 
+#define WELL_MS 60000     /* a node that answers this long counts as stable */
 #define OPENS_MS 120000   /* a node that has nothing to convert answers by then */
 #define UNHEARD_MS 300000 /* half of the ten minutes that the SDK's default forgives */
 
 /* Returns whether the upgrade that is reported has been installed, and has not succeeded yet. */
-static bool is_on_trial(const struct upgrade_at_height *at_height)
+static bool is_on_trial(const struct agent *agent)
 {
-    return at_height->trial.plan.height > 0 &&
-           at_height->plan.height == at_height->trial.plan.height;
+    const struct life *life = &agent->owner.life;
+    return life_awaits_upgrade(life) && life_is_about(life, &agent->upgrade->at_height.plan);
+}
+
+const char *at_height_explain_verdict(const struct agent *agent, enum verdict verdict)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct failure_line *line = &agent->guard.cause.line;
+    if (agent->node.halted || guard_is_signer_away(agent))
+        return NULL;
+    if (at_height->facts.node == HEIGHT_NODE_ENDS &&
+        (*agent->node.trouble || !at_height->is_supervised))
+        return agent->node.trouble;
+    if (at_height->facts.node == HEIGHT_NODE_ENDS)
+        return line->kind != FAILURE_NONE ? line->text : "it has exited";
+    if (verdict == VERDICT_NO_PROGRESS)
+        return agent_get_own_node(agent)->answers
+                   ? "it hung, and took no further block"
+                   : "it hung, without an answer and without any work";
+    if (verdict_has_failed(verdict))
+        return "it is running, but this validator signs nothing with it";
+    return zclock_mono() - at_height->answers_ms >= WELL_MS ? NULL : "";
 }
 
 /* Returns the last block that nodes can have stored before they run the version on trial. At a
  * halt-height, SDK 0.50 up to 0.50.9 refuses only the block after it. */
-static uint64_t find_last_old_block(const struct upgrade *upgrade)
+static uint64_t find_last_old_block(const struct agent *agent)
 {
-    const struct height_plan *plan = &upgrade->at_height.trial.plan;
-    const struct agreed_record *record = &upgrade->agreed->record;
+    const struct height_plan *plan = &agent->owner.life.upgrade;
+    const struct agreed_record *record = &agent->upgrade->agreed->record;
     return plan->height + (agreed_is_plan(record, plan) && record->sdk != SDK_EXITS);
 }
 
@@ -34,9 +56,8 @@ bool at_height_has_halted(const struct agent *agent)
     if (!at_height->manages)
         return plan->height > 0 && at_height->facts.head == plan->height;
     /* the others do not run it yet either */
-    bool first = at_height->trial.plan.height > 0 &&
-                 at_height->facts.head <= find_last_old_block(agent->upgrade) &&
-                 !agent->node.halted;
+    bool first = life_awaits_upgrade(&agent->owner.life) &&
+                 at_height->facts.head <= find_last_old_block(agent) && !agent->node.halted;
     return at_height->early || at_height_is_switching(agent) || at_height_has_failed(at_height) ||
            first || height_find_due_plan(&at_height->facts).height > 0 ||
            at_height->machine.stands.ms > 0;
@@ -53,7 +74,7 @@ enum ready_state at_height_get_readiness(const struct agent *agent, const char *
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     enum ready_state state = versions_get_readiness(agent, text);
-    if (is_on_trial(at_height)) {
+    if (is_on_trial(agent)) {
         *text = agent_is_follower(agent)
                     ? "it is installed, and the node is not in sync with it yet"
                     : "it is installed, and this validator has not signed with it yet";
@@ -71,7 +92,7 @@ bool at_height_lacks_version(const struct agent *agent)
     const struct next_binary *program = &agent->upgrade->program;
     const char *text;
     enum ready_state state = versions_get_readiness(agent, &text);
-    if (at_height_get_failing_name(agent) && is_on_trial(at_height))
+    if (at_height_get_failing_name(agent) && is_on_trial(agent))
         return true;
     if (versions_are_unseen(agent)) /* only reinit can find that out */
         return strstr(at_height->failure.text, ".reinit: ") != NULL;
@@ -108,7 +129,7 @@ static int64_t measure_silence_ms(const struct agent *agent)
 bool at_height_risks_jail(const struct agent *agent)
 {
     int64_t tolerated_ms = agent_tolerated_downtime_ms(agent);
-    if (!is_on_trial(&agent->upgrade->at_height) || !settings_watches_only(agent->settings) ||
+    if (!is_on_trial(agent) || !settings_watches_only(agent->settings) ||
         agent_is_follower(agent) || agent->node.halted || does_other_node_answer(agent))
         return false;
     return measure_silence_ms(agent) >= (tolerated_ms > 0 ? tolerated_ms / 2 : UNHEARD_MS);
@@ -158,7 +179,7 @@ static void describe_failure(const struct agent *agent, char *text, size_t size)
     const struct shell_line bring = versions_advise(agent, plan->name);
     char line[SHELL_TEXT_MAX];
     int used = 0;
-    if (is_on_trial(at_height) && !at_height_is_switching(agent))
+    if (is_on_trial(agent) && !at_height_is_switching(agent))
         snprintf(text, size,
                  "upgrade %.60s at height %" PRIu64 " does not work here: %.200s; bring a binary "
                  "that works, and it is used at once: `%s` (the previous one cannot follow this "
@@ -222,7 +243,7 @@ bool at_height_describe(const struct agent *agent, char *text, size_t size)
                  "might still be converting the data; without chain.others the agent cannot tell "
                  "whether the chain continues, and this validator would be jailed then",
                  plan->name, plan->height);
-    else if (is_on_trial(at_height) && !at_height_is_switching(agent))
+    else if (is_on_trial(agent) && !at_height_is_switching(agent))
         snprintf(text, size, "upgrade %.60s at height %" PRIu64 ": %s", plan->name, plan->height,
                  readiness);
     else if (at_height_has_halted(agent))

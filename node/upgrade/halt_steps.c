@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "node/base/argv.h"
+#include "node/guard/guard.h"
 #include "node/upgrade/internal.h"
 #include "proto/base/encoding.h"
 
@@ -229,16 +230,18 @@ bool halt_steps_prepare(struct halt *halt, struct node_step *step, struct fault 
     struct agent *agent = halt->agent;
     halt->work.served = halt->work.wish.node.rung;
     step->back = agent->owner.doing.goal != WANT_STOP && !halt->work.served.new_program;
-    step->is_first = !halt->core.memory.begun;
     if (step->back)
         get_previous_version(halt, step->version);
     else
         snprintf(step->version, sizeof step->version, "%s", halt->kept.name);
     bool has_new_version = halt->kept.placed == 1; /* only the first attempt installs it */
-    if (step->back && has_new_version)
-        snprintf(step->plan, sizeof step->plan, "%s", halt->kept.name);
+    snprintf(agent->node.facts.plan, sizeof agent->node.facts.plan, "%s",
+             step->back && has_new_version ? halt->kept.name : "");
     if (step->kind == STEP_STOP)
         sight_forget(agent);
+    /* The way back leads to the version that runs, unless that is on trial and has not worked yet. */
+    if (step->kind == STEP_STOP && !halt->core.memory.begun && !guard_is_new_version_silent(agent))
+        return runtime_forget_way_back(agent->runtime, fault);
     if (step->kind != STEP_START)
         return true;
     node_height_schedule_poll(agent);

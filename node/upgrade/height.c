@@ -5,13 +5,11 @@
 
 #define AGAIN_FIRST_MS 1000
 #define AGAIN_MAX_MS 60000
-#define NOTE_AGAIN_MS 10000 /* after a note in the tree or the data, which may have failed */
+#define NOTE_AGAIN_MS 10000 /* after a note in the tree, which may have failed */
 #define STANDS_MS 10000  /* an application that is slow with a block is behind its store as well */
 #define EXECUTES_MS 2000 /* and most need less */
 #define SILENT_MS 15000  /* whoever was killed before the height is back, and answers */
 #define TELL_MS 200      /* CometBFT looks what its peers lack, and sends it, every 100 ms each */
-
-const struct height_plan height_restart_only = {.height = 1};
 
 /* Returns whether the node has stored block `height` and cannot execute it. */
 static bool is_stuck_at_height(const struct height_facts *facts, uint64_t height)
@@ -62,17 +60,7 @@ struct height_plan height_find_due_plan(const struct height_facts *facts)
     return height > 0 && !facts->skipped && due ? facts->asked : facts->agreed;
 }
 
-/* Returns the effect that writes upgrade-info.json for the scheduled plan, and delays the next
- * decision. */
-static enum height_effect request_upgrade_info(struct height_machine *machine,
-                                               const struct height_facts *facts)
-{
-    machine->plan = facts->planned;
-    machine->again = instant_after(facts->now, NOTE_AGAIN_MS);
-    return HEIGHT_WRITE;
-}
-
-/* Returns HEIGHT_WRITE if the node has been stuck at the plan's height for STANDS_MS without
+/* Returns HEIGHT_NOTE if the node has been stuck at the plan's height for STANDS_MS without
  * writing upgrade-info.json, as when it cannot. If its data are not in process.home, it does so
  * ahead: at the height it might be too late, as the chain continues and forgets its plan. */
 static enum height_effect check_missing_upgrade_info(struct height_machine *machine,
@@ -80,16 +68,14 @@ static enum height_effect check_missing_upgrade_info(struct height_machine *mach
 {
     uint64_t height = facts->planned.height;
     if (height > 0 && facts->elsewhere && facts->head < height && facts->asked.height != height)
-        return request_upgrade_info(machine, facts);
+        return HEIGHT_NOTE;
     if (height == 0 || facts->asked.height == height || !is_stuck_at_height(facts, height)) {
         machine->stands.ms = 0;
         return HEIGHT_NOTHING;
     }
     if (machine->stands.ms == 0)
         machine->stands = facts->now;
-    if (instant_since(facts->now, machine->stands) < STANDS_MS)
-        return HEIGHT_NOTHING;
-    return request_upgrade_info(machine, facts);
+    return instant_since(facts->now, machine->stands) < STANDS_MS ? HEIGHT_NOTHING : HEIGHT_NOTE;
 }
 
 /* Delays the stop once, so that the node can send the last block to its peers. Returns true if
@@ -103,14 +89,6 @@ static bool delay_stop_for_peers(struct height_machine *machine, const struct he
     return first;
 }
 
-/* Notes for which plan the node is changed, and returns `change`. */
-static enum height_effect choose_change(struct height_machine *machine,
-                                        const struct height_plan *plan, enum height_effect change)
-{
-    machine->plan = *plan;
-    return change;
-}
-
 enum height_effect height_decide(struct height_machine *machine, const struct height_facts *facts)
 {
     if (facts->now.ms < machine->again.ms)
@@ -120,13 +98,9 @@ enum height_effect height_decide(struct height_machine *machine, const struct he
     if (facts->unfinished.height > 0 && !facts->was_polled)
         return HEIGHT_NOTHING; /* someone might have finished it by hand */
     if (due.height > 0 && facts->there)
-        return delay_stop_for_peers(machine, facts) ? HEIGHT_NOTHING
-                                                    : choose_change(machine, &due, HEIGHT_SWITCH);
-    if (facts->restart_plan)
-        return choose_change(machine, facts->restart_plan,
-                             facts->keeps_version ? HEIGHT_RESTART : HEIGHT_SWITCH);
-    if (facts->start_plan && due.height == 0)
-        return choose_change(machine, facts->start_plan, HEIGHT_START);
+        return delay_stop_for_peers(machine, facts) ? HEIGHT_NOTHING : HEIGHT_SWITCH;
+    if (facts->needs_start && due.height == 0)
+        return HEIGHT_START;
     if (asked > 0 && due.height == 0 && facts->node == HEIGHT_NODE_ANSWERS &&
         facts->applied >= asked) {
         machine->again = instant_after(facts->now, NOTE_AGAIN_MS);

@@ -9,9 +9,8 @@
  *     STOP, REINIT with a backup and the next version (versions.h), START
  *
  * There is no turn: on a chain that has halted nothing is left to stagger. Nothing is remembered
- * here either. With the driver `process`, what is due follows from the tree, the data and the node
- * alone, and one step, the replacement of the link `current`, separates before from after. The
- * other drivers add a record (switch_record.h). So an agent that dies anywhere checks again and
+ * here either. What is due follows from the tree, the data, the node, and the life of the version
+ * (coord/life.h). So an agent that dies anywhere checks again and
  * continues. A step that fails ends the change, and what is due then begins after a pause. The
  * change is never rolled back: the backup from before the height belongs to the old binary, and
  * restoring it is up to the operator.
@@ -22,7 +21,7 @@
  * as far. One exit alone proves nothing if the file was written before the height.
  *
  * The upgrade has succeeded when the validator signs with the new binary, or is in sync out of
- * the set (trial.c). Until then a binary that fails is started again and again, and one that
+ * the set. Until then a binary that fails is started again and again, and one that
  * replaces it is used at once.
  *
  * A node that its own settings have halted (home/halt_settings.h) waits for no plan. Whatever is
@@ -50,7 +49,7 @@ enum height_node {
 
 struct height_facts {
     struct instant now;
-    /* The upgrade in data/upgrade-info.json; none if the tree has it already, or has passed it. */
+    /* The upgrade that the node's data ask for; none if it is installed already, or passed. */
     struct height_plan asked;
     /* What the chain has scheduled, as last heard; none when that is current already. */
     struct height_plan planned;
@@ -73,36 +72,26 @@ struct height_facts {
     bool there;   /* the binary of the due upgrade is there */
     bool alone;   /* it is the only validator */
     bool says_so; /* its output says that it needs an upgrade, as on data from before the height */
-    /* Set if the node must be restarted with the current binary: the one on trial was replaced,
-     * or the settings that halted the node were removed. */
-    const struct height_plan *restart_plan;
-    bool keeps_version; /* that restart needs no REINIT */
-
+    struct height_plan unfinished; /* its switch has begun, and nothing is installed yet */
+    bool was_polled;               /* the node has just answered, or failed to */
     /* The rest is only for a node that others keep running (supervised.c). */
-    struct height_plan unfinished;        /* its switch has begun, and nothing is installed yet */
-    const struct height_plan *start_plan; /* set if it is down, and the agent has to start it */
-    bool was_polled;                      /* it has just answered, or failed to */
+    bool needs_start;   /* it is down, and the agent has to start it */
     bool might_be_past; /* `asked` can be an upgrade that others have installed long ago */
 };
 
-/* This plan has no version: it restarts the node with the current binary. */
-extern const struct height_plan height_restart_only;
-
 struct height_machine {
-    struct height_plan plan; /* what is, or was last, carried out */
-    int64_t pause_ms;        /* after the latest change, which failed; 0: it did not */
-    struct instant again;    /* no action is taken before this time */
-    struct instant stands;   /* since when it has halted without upgrade-info.json; 0: it has not */
-    bool tells;              /* the halted node has had a moment to send its last block */
+    int64_t pause_ms;      /* after the latest change, which failed; 0: it did not */
+    struct instant again;  /* no action is taken before this time */
+    struct instant stands; /* since when it has halted without upgrade-info.json; 0: it has not */
+    bool tells;            /* the halted node has had a moment to send its last block */
 };
 
 enum height_effect {
     HEIGHT_NOTHING,
-    HEIGHT_WRITE, /* write upgrade-info.json for `plan`, because the node does not */
-    HEIGHT_PASS,  /* the node has passed by what it asked for: note that in the tree */
-    /* These are asked of the node's owner, for machine->plan. */
+    HEIGHT_NOTE, /* note that the node needs the scheduled plan, since no upgrade-info.json says so */
+    HEIGHT_PASS, /* the node has passed by what it asked for: note that in the tree */
+    /* These are asked of the node's owner. */
     HEIGHT_SWITCH,
-    HEIGHT_RESTART,
     HEIGHT_START,
 };
 
@@ -114,7 +103,7 @@ bool height_is_by_hand(const struct height_facts *facts);
 /* Returns the upgrade that must be installed now, or a plan with height 0 if there is none. */
 struct height_plan height_find_due_plan(const struct height_facts *facts);
 
-/* Returns the next action: switch or restart the node, write upgrade-info.json, mark that file as
+/* Returns the next action: switch or start the node, note an upgrade as needed or as
  * passed, or nothing. Call it whenever a fact might have changed, about once a second, and at
  * machine->again, but not while the owner is changing the node. */
 enum height_effect height_decide(struct height_machine *machine, const struct height_facts *facts);

@@ -10,7 +10,6 @@
  *     at_height_report.c  says how far such an upgrade is
  *     supervised.c   adds what it needs with the drivers docker, systemd and command
  *     agreed*.c      makes the node halt at a height for which the chain has no plan (agreed.h)
- *     trial.c        watches the binary of such an upgrade until the validator signs with it
  *     versions.c     knows where each driver has its versions (versions.h)
  *     rolling.c      upgrades in turns, while the chain continues
  *     halt.c         upgrades with a halt; halt_internal.h lists the files below it
@@ -30,7 +29,6 @@
 #include "node/runtime/services.h"
 #include "node/upgrade/halt_internal.h"
 #include "node/upgrade/height.h"
-#include "node/upgrade/switch_record.h"
 #include "node/upgrade/upgrade.h"
 #include "node/upgrade/versions.h"
 
@@ -172,48 +170,6 @@ void verdict_record_agreed(struct agent *agent, const struct height_plan *plan, 
  * Call it before the journal gets the new one: repeating it after a crash changes nothing. */
 void verdict_record_attempt(struct halt *halt, const struct ladder_memory *before);
 
-/* --- trial.c --- */
-
-/* What the upgrade's binary has shown since it was last started. */
-struct upgrade_trial_run {
-    struct verdict_evidence evidence;
-    struct node_progress works;
-    struct height counted; /* the latest block in the evidence */
-    int64_t well_ms;       /* since when it answers; 0: it does not */
-};
-
-/* The binary that was installed at an upgrade's height, while it is on trial. */
-struct upgrade_trial {
-    struct height_plan plan;      /* height 0: there is none */
-    uint64_t from;                /* a signature for this block or a later one proves it */
-    uint64_t began, seen;         /* fingerprints of its file at the start, and now */
-    int64_t seen_ms;              /* zclock_mono() since when it is so */
-    bool hangs;                   /* it is to be started again */
-    struct upgrade_trial_run run; /* since its start; well_ms: since when the node answers */
-};
-
-/* Watches an upgrade's binary again after the agent has restarted, if the validator has not yet
- * signed PROOF_BLOCKS after the upgrade's height. The switch's record shows that, or with the
- * driver `process` the signing state, unless the signer is remote. */
-void upgrade_trial_resume(struct agent *agent);
-/* Begins to watch the binary that was just installed for `plan` (its "trial"). It has succeeded
- * once the validator signs PROOF_BLOCKS after the plan's height, or after its last signature if
- * that is later. */
-void upgrade_trial_begin(struct agent *agent, const struct height_plan *plan);
-/* Forgets what the newly installed binary has shown so far, and notes the state of its file, to
- * detect a replacement. Call it when the node is started. */
-void upgrade_trial_reset(struct agent *agent);
-/* Stops watching the newly installed binary once the upgrade has succeeded. Until then it sets or
- * clears at_height->failure, and notes changes of the binary's file. It needs current facts from
- * at_height.c. */
-void upgrade_trial_check(struct agent *agent);
-/* Ends the trial, whatever its outcome. */
-void upgrade_trial_end(struct agent *agent);
-/* Returns whether the node must be restarted at once, because its binary was replaced or hangs. */
-bool upgrade_trial_needs_restart(const struct agent *agent);
-/* Returns whether the binary on trial has been replaced by one that is whole. */
-bool upgrade_trial_is_replaced(const struct agent *agent);
-
 /* --- supervised.c --- */
 
 /* What has been seen of the node since the agent last started it. */
@@ -226,33 +182,15 @@ struct supervised_node {
 /* Returns whether the node answers, has exited by itself, or neither, as when its operator has
  * stopped it. `answers` means that it has just reported its heights. */
 enum height_node supervised_classify_node(struct agent *agent, bool answers);
-/* Adds to the facts what the record says. An unfinished switch that the node no longer needs is
- * given up. */
+/* Adds to the facts whether the agent has to start the node, and what is not known of it. */
 void supervised_add_facts(struct agent *agent);
-/* Records that a step begins, and sets its version and backup. It must not run if this fails. */
-MUST_CHECK bool supervised_begin_step(struct agent *agent, struct node_step *step,
-                                      struct fault *fault);
-/* Records that a step has succeeded. */
-void supervised_end_step(struct agent *agent, enum coord_step_kind kind);
-/* Returns whether the node has halted again for an upgrade that is done, as on restored data. */
-bool supervised_is_upgrade_repeated(struct agent *agent, bool says_needed);
-/* Records that nothing is left to do for this plan. */
-void supervised_finish_upgrade(struct agent *agent, const struct height_plan *plan);
-/* Returns whether `stagger reboot --to` now names the version for the upgrade at a height: that is
- * due or fails here, and the versions are not in cosmovisor's folders. */
-bool supervised_awaits_target(const struct agent *agent);
-/* Has `target` installed for that upgrade at once, in place of the plan's version. */
-MUST_CHECK bool supervised_request_target(struct agent *agent, const char *target,
-                                          struct fault *fault);
 
 /* --- at_height.c --- */
 
 struct upgrade_at_height {
     bool manages;       /* versions_are_switched(); otherwise the operator changes the binary */
-    bool is_supervised; /* it does, and others keep the node running; the next two are for that */
-    struct switch_record record;
+    bool is_supervised; /* it does, and others keep the node running; the next is for that */
     struct supervised_node supervised;
-    bool is_repeated; /* supervised_is_upgrade_repeated() */
     struct height_machine machine;
     struct height_plan plan; /* that comes or is due */
     struct height_facts facts;
@@ -262,7 +200,10 @@ struct upgrade_at_height {
     int64_t heard_ms; /* when the node answered last; in the beginning, when it was looked at */
     uint64_t shown;   /* its latest block, */
     int64_t shown_ms; /* since then */
-    struct upgrade_trial trial;
+    /* Of the version that is installed for it: its file as last seen and since when, and since when its node answers. */
+    uint64_t seen_file;
+    int64_t seen_ms, answers_ms;
+    bool is_stuck;          /* the node has to be restarted as it is */
     bool early;             /* its program is current before its height */
     struct fault failure;   /* of the latest try, "" once it is through or not asked for */
     struct fault hindrance; /* what has to come before the new program, and cannot; or "" */
@@ -270,8 +211,7 @@ struct upgrade_at_height {
     struct wake *soon;      /* the next look, once the node has confirmed it */
 };
 
-/* Sets up upgrades at a height. If the agent installs them, it watches upgrade-info.json, and
- * resumes watching a new binary with which the validator has not signed yet. */
+/* Sets up upgrades at a height. If the agent installs them, it watches upgrade-info.json. */
 MUST_CHECK bool at_height_open(struct agent *agent, struct fault *fault);
 /* Stops watching upgrade-info.json, and frees the timer. */
 void at_height_close(struct agent *agent);
@@ -279,11 +219,17 @@ void at_height_close(struct agent *agent);
  * that binary. If the agent does not install it, it only tracks the plan and the halt. It runs
  * each second and when the timer `soon` fires. */
 void at_height_poll(void *agent);
-/* Do what upgrade_prepare_step(), upgrade_note_step() and upgrade_end_change() say (steps.h). */
+/* Passes an event of this plan to the life of the version. */
+void at_height_note(struct agent *agent, enum life_event event, const struct height_plan *plan);
+/* Has `target` installed at once for the upgrade that is due or fails, in place of the plan's version. */
+MUST_CHECK bool at_height_name_version(struct agent *agent, const char *target,
+                                       struct fault *fault);
+/* Do what upgrade_prepare_step() and upgrade_end_change() say (steps.h). */
 MUST_CHECK bool at_height_prepare_step(struct agent *agent, struct node_step *step,
                                        struct fault *fault);
-void at_height_note_step(struct agent *agent, enum coord_step_kind step);
 void at_height_end_change(struct agent *agent, bool ok, const char *text);
+/* Has the node judged from scratch, as it is being started. */
+void at_height_note_start(struct agent *agent);
 
 /* Returns whether the owner of the node is running the steps of an upgrade at a height. */
 static inline bool at_height_is_switching(const struct agent *agent)
@@ -292,6 +238,9 @@ static inline bool at_height_is_switching(const struct agent *agent)
 }
 
 /* --- at_height_report.c --- */
+
+/* Returns why the upgrade's version fails here by this verdict, NULL if nothing is wrong with it, or "" if that is not known yet. */
+const char *at_height_explain_verdict(const struct agent *agent, enum verdict verdict);
 
 /* Returns whether the latest switch to the new binary has failed, or that binary fails here. */
 static inline bool at_height_has_failed(const struct upgrade_at_height *at_height)

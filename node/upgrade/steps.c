@@ -11,7 +11,7 @@ static bool is_for_attempt(const struct agent *agent)
 
 void upgrade_add_sight(const struct agent *agent, struct owner_sight *sight)
 {
-    sight->is_stuck = agreed_needs_restart(agent);
+    sight->is_stuck = agreed_needs_restart(agent) || agent->upgrade->at_height.is_stuck;
     if (agent->upgrade->halt.on)
         halt_steps_add_sight(&agent->upgrade->halt, sight);
 }
@@ -40,7 +40,7 @@ bool upgrade_note_step(struct agent *agent)
 {
     if (is_for_attempt(agent))
         return halt_steps_note(&agent->upgrade->halt, agent->owner.doing.step);
-    at_height_note_step(agent, owner_get_driver_step(agent->owner.doing.step));
+    sight_forget(agent); /* that was the old program */
     return true;
 }
 
@@ -57,12 +57,8 @@ void upgrade_end_change(struct agent *agent, const struct owner_change *change, 
 
 void upgrade_note_restart(struct agent *agent)
 {
-    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     sight_forget(agent);
-    at_height->supervised = (struct supervised_node){.falls = runtime_falls(agent->runtime),
-                                                     .started_ms = zclock_mono()};
-    if (at_height->trial.plan.height > 0)
-        upgrade_trial_reset(agent);
+    at_height_note_start(agent);
     if (!agent->life.suspended)
         reopen_restore_state(&agent->upgrade->halt);
 }

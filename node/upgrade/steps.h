@@ -9,18 +9,14 @@
 struct node_step {
     enum coord_step_kind kind;
     char version[RUNTIME_TARGET_MAX]; /* to install, or to run after the step */
-    char plan[RUNTIME_TARGET_MAX];    /* the upgrade at a height, or the one to undo; else "" */
-    bool plain;                       /* it is known to have no command `pre-upgrade` */
     bool back;                        /* it is the previous version */
-    bool is_first;                    /* no attempt has begun yet */
-    enum runtime_backup backup;
+    struct life_upgrade upgrade;      /* at a height */
 };
 
 /* Adds to the sight how far an upgrade with a halt is. */
 void upgrade_add_sight(const struct agent *agent, struct owner_sight *sight);
 
-/* Records that the driver's step begins, and fills in all of `step` but its kind. The step must not
- * run if this fails. */
+/* Fills in all of `step` but its kind, and the plan in the runtime's facts. The step must not run if this fails. */
 MUST_CHECK bool upgrade_prepare_step(struct agent *agent, struct node_step *step,
                                      struct fault *fault);
 

@@ -180,39 +180,36 @@ bool target_is_rolling(const struct agent *agent, const char *target)
            is_version_of_plan(agent, plan->name, target);
 }
 
-bool target_is_awaited(const struct agent *agent)
+/* Returns the last block of a node that halt-height or halt-time has stopped, if `target` can be installed there; otherwise 0. */
+static uint64_t find_halt_for(const struct agent *agent, const char *target,
+                              struct cosmovisor *tree)
 {
-    return supervised_awaits_target(agent);
+    if (!agent->node.halted || strcmp(target, runtime_installed(agent->runtime)) == 0 ||
+        agent->upgrade->program.kind == VERSIONS_AS_IMAGES ||
+        (runtime_traits(agent->runtime)->is_parent && !agent->upgrade->at_height.manages) ||
+        !cosmovisor_find(tree, agent->settings, NULL))
+        return 0;
+    uint64_t signed_to = place_signed_height(tree->home),
+             shown = agent_get_own_node(agent)->latest.n;
+    return signed_to > shown ? signed_to : shown;
 }
 
-bool target_request(struct agent *agent, const char *target, struct fault *fault)
-{
-    return supervised_request_target(agent, target, fault);
-}
-
-bool target_can_install(const struct agent *agent, const char *target)
+bool target_needs_no_turn(const struct agent *agent, const char *target)
 {
     struct cosmovisor tree;
-    if (!*target || !agent->node.halted || strcmp(target, runtime_installed(agent->runtime)) == 0)
-        return false;
-    if (agent->upgrade->program.kind == VERSIONS_AS_IMAGES ||
-        (runtime_traits(agent->runtime)->is_parent && !agent->upgrade->at_height.manages))
-        return false; /* no one would act on the file */
-    return cosmovisor_find(&tree, agent->settings, NULL);
+    return *target && (target_is_awaited(agent) || find_halt_for(agent, target, &tree) > 0);
 }
 
-bool target_install(struct agent *agent, const char *target)
+bool target_install(struct agent *agent, const char *target, struct fault *fault)
 {
-    struct height_plan plan = {.height = agent_get_own_node(agent)->latest.n};
     struct cosmovisor tree;
-    struct fault fault;
-    if (!target_can_install(agent, target) || !cosmovisor_find(&tree, agent->settings, &fault))
-        return false;
+    if (target_is_awaited(agent))
+        return at_height_name_version(agent, target, fault);
+    struct height_plan plan = {.height = find_halt_for(agent, target, &tree)};
     snprintf(plan.name, sizeof plan.name, "%s", target);
-    uint64_t signed_to = place_signed_height(tree.home);
-    plan.height = signed_to > plan.height ? signed_to : plan.height;
-    if (plan.height == 0 || !upgrade_info_write_plan(&tree, &plan, "", &fault))
-        return false;
+    if (!agent->upgrade->at_height.manages) /* cosmovisor runs the node, and acts on this file */
+        return upgrade_info_write_plan(&tree, &plan, "", fault);
+    at_height_note(agent, LIFE_UPGRADE_IS_NEEDED, &plan);
     upgrade_poll(agent);
     return true;
 }

@@ -27,19 +27,13 @@ bool target_is_awaited(const struct agent *agent);
 /* Returns whether `target` is the version of a plan that the nodes install in turns. */
 bool target_is_rolling(const struct agent *agent, const char *target);
 
-/* Has `target` installed at once for the upgrade that waits for it. */
-MUST_CHECK bool target_request(struct agent *agent, const char *target, struct fault *fault);
-
 /* Returns whether a failed upgrade must be finished before a version whose file is yet to be put in
  * place, and writes the reason to `text`. */
 bool target_is_file_blocked(const struct agent *agent, const char *target, char *text, size_t size);
 
-/* Returns whether target_install() applies. */
-bool target_can_install(const struct agent *agent, const char *target);
-
-/* Writes an upgrade-info.json for `target` at the node's height, so that it is installed at once,
- * if halt-height or halt-time has stopped the node for an agreed release. That needs no turn and
- * has no rollback. Returns false if it does not apply, or the file cannot be written. */
-MUST_CHECK bool target_install(struct agent *agent, const char *target);
+/* Returns whether an upgrade awaits a version, or halt-height or halt-time has stopped the node for an agreed release. */
+bool target_needs_no_turn(const struct agent *agent, const char *target);
+/* Has such a target installed at once, as an upgrade at the node's height. It has no rollback. */
+MUST_CHECK bool target_install(struct agent *agent, const char *target, struct fault *fault);
 
 #endif

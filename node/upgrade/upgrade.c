@@ -38,7 +38,7 @@ void upgrade_poll(struct agent *agent)
         confirmed_check_plan(agent);
         at_height_poll(agent);
     }
-    if (agent->turn.started && !agent->follow.halted && upgrade->at_height.trial.plan.height == 0)
+    if (agent->turn.started && !agent->follow.halted && !life_awaits_upgrade(&agent->owner.life))
         verdict_follow_plans(agent);
     reopen_restart_if_due(&agent->upgrade->halt);
     era_follow_node(agent);
@@ -176,12 +176,12 @@ static bool confirms_agreed_halt(const struct agent *agent, const char *word)
 static bool is_new_version_started(const struct agent *agent)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct life *life = &agent->owner.life;
     if (agent->life.suspended)
         return halt_is_launched(&agent->upgrade->halt);
     return at_height->early ||
-           (at_height->trial.plan.height > 0 &&
-            at_height->trial.plan.height == at_height->plan.height &&
-            (!switch_record_is_unfinished(&at_height->record) || agent->node.step == STEP_START));
+           (life_awaits_upgrade(life) && life_is_about(life, &at_height->plan) &&
+            (!life_owes_install(life) || agent->node.step == STEP_START));
 }
 
 json_t *upgrade_refusal(const struct agent *agent, const char *word)

@@ -7,7 +7,9 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/rights.h"
 #include "node/driver/preupgrade.h"
+#include "node/guard/guard.h"
 #include "node/home/places.h"
 #include "node/upgrade/internal.h"
 
@@ -62,29 +64,55 @@ static enum versions_kind get_kind(const struct agent *agent)
     return agent->upgrade->program.kind;
 }
 
-struct height_plan versions_read_pending(const struct agent *agent, bool is_needed)
+int64_t versions_read_asked_ns(const struct agent *agent)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    snprintf(path, sizeof path, "%s/data/" UPGRADE_INFO_FILE, agent->upgrade->program.tree.home);
+    RIGHTS_FOR(path);
+    return disk_read_mtime_ns(path);
+}
+
+/* Returns whether the node has halted again for the upgrade that is over, as on restored data. */
+static bool is_upgrade_repeated(struct agent *agent, bool says_needed)
+{
+    struct life *life = &agent->owner.life;
+    const struct feed_own *own = agent_get_own_node(agent);
+    int64_t past_ns = life->past_ns;
+    const struct era_sight sight = {.is_past = own->answers && own->latest.n > life->upgrade.height,
+                                    .says_needed = says_needed,
+                                    .written_ns = versions_read_asked_ns(agent)};
+    bool is_repeated = life->stage != LIFE_FINAL && era_is_upgrade_repeated(&life->past_ns, &sight);
+    if (life->past_ns != past_ns)
+        guard_save_trial(agent);
+    return is_repeated;
+}
+
+struct height_plan versions_read_pending(struct agent *agent, bool is_needed)
 {
     const struct cosmovisor *tree = &agent->upgrade->program.tree;
-    const struct switch_record *record = &agent->upgrade->at_height.record;
-    if (get_kind(agent) == VERSIONS_IN_TREE)
-        return upgrade_info_read_pending(tree);
-    const struct height_plan plan = upgrade_info_read_plan(tree->home);
-    bool is_repeated = agent->upgrade->at_height.is_repeated;
+    const struct life *life = &agent->owner.life;
+    bool is_in_tree = get_kind(agent) == VERSIONS_IN_TREE;
+    const struct height_plan plan =
+        is_in_tree ? upgrade_info_read_pending(tree) : upgrade_info_read_plan(tree->home);
+    bool is_earlier = plan.height < life->upgrade.height;
+    if (is_earlier && life->stage != LIFE_FINAL && !life->is_upgraded &&
+        !versions_is_current(agent, &life->upgrade))
+        return life->upgrade;
+    if (is_in_tree)
+        return plan;
     /* The file still names the last voted plan while a later, agreed one is being installed. */
-    bool is_overtaken = record->stage != SWITCH_NONE && record->stage != SWITCH_DONE &&
-                        plan.height < record->plan.height && !is_needed;
-    if (is_overtaken || (versions_is_current(agent, &plan) && !is_repeated))
+    bool is_overtaken = is_earlier && life->stage == LIFE_FINAL && !is_needed;
+    if (is_overtaken ||
+        (versions_is_current(agent, &plan) && !is_upgrade_repeated(agent, is_needed)))
         return (struct height_plan){.height = 0};
     return plan;
 }
 
 bool versions_is_current(const struct agent *agent, const struct height_plan *plan)
 {
-    const struct switch_record *record = &agent->upgrade->at_height.record;
     if (get_kind(agent) == VERSIONS_IN_TREE)
         return cosmovisor_is_current(&agent->upgrade->program.tree, plan->name);
-    return switch_record_is_about(record, plan) &&
-           (record->stage >= SWITCH_INSTALLED || record->replaces);
+    return life_is_about(&agent->owner.life, plan) && agent->owner.life.is_upgraded;
 }
 
 /* --- the next version --- */
@@ -159,8 +187,9 @@ static bool is_binary_outdated(const struct agent *agent, const char *name)
 bool versions_can_install(const struct agent *agent, const char *name)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    bool is_chosen = *at_height->record.target && strcmp(at_height->record.plan.name, name) == 0 &&
-                     switch_record_is_unfinished(&at_height->record);
+    const struct life *life = &agent->owner.life;
+    bool is_chosen =
+        life_owes_install(life) && *life->version && strcmp(life->upgrade.name, name) == 0;
     if (at_height->is_supervised && !versions_check_host(agent, NULL))
         return false;
     if (!is_chosen && !versions_check_image_matters(agent, NULL))
@@ -181,21 +210,13 @@ const char *versions_get_target(const struct agent *agent, const char *name)
     return image ? image->name : name;
 }
 
-/* Returns a number that changes when the file of a version in cosmovisor's tree does, or 0 if there
- * is no file. NULL is the current version. */
-static uint64_t fingerprint_binary(const struct cosmovisor *tree, const char *name)
-{
-    char path[COSMOVISOR_PATH_MAX];
-    return cosmovisor_binary(tree, name, path, NULL) ? disk_fingerprint_file(path) : 0;
-}
-
 uint64_t versions_fingerprint(const struct agent *agent, const char *name)
 {
     const struct next_binary *program = &agent->upgrade->program;
+    char path[COSMOVISOR_PATH_MAX];
     if (get_kind(agent) != VERSIONS_AS_IMAGES)
-        return program->has_tree
-                   ? fingerprint_binary(&program->tree,
-                                        agent->upgrade->at_height.is_supervised ? name : NULL)
+        return program->has_tree && cosmovisor_binary(&program->tree, name, path, NULL)
+                   ? disk_fingerprint_file(path)
                    : 0;
     const struct upgrade_image *image = find_image(agent, name);
     const char *colon = image ? strchr(image->id, ':') : NULL;

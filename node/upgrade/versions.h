@@ -3,8 +3,8 @@
  *
  *     kind        drivers                         the next version is        what is installed says
  *     in tree     process; systemd without reinit  cosmovisor/upgrades/NAME   the link `current`
- *     as images   docker                          binary/image_watch.h       switch_record.h
- *     by command  systemd and command, by reinit  where reinit finds it      switch_record.h
+ *     as images   docker                          binary/image_watch.h       coord/life.h
+ *     by command  systemd and command, by reinit  where reinit finds it      coord/life.h
  *
  * The agent sees a command's version only through the driver's setting `program`, or in
  * cosmovisor's folders if the home has them. Without either it runs reinit unchecked. */
@@ -31,9 +31,12 @@ bool versions_are_switched(const struct settings *settings, struct fault *fault)
 
 /* --- of a running agent --- */
 
-/* Returns the plan in data/upgrade-info.json if it has been neither installed nor passed.
+/* Returns when the node's upgrade-info.json was written, or 0 if there is none. */
+int64_t versions_read_asked_ns(const struct agent *agent);
+
+/* Returns the plan that the node needs, by that file or else by the record, if it has been neither installed nor passed.
  * `is_needed` means that the node's output asks for an upgrade, as after a restore by hand. */
-struct height_plan versions_read_pending(const struct agent *agent, bool is_needed);
+struct height_plan versions_read_pending(struct agent *agent, bool is_needed);
 
 /* Returns whether the version for this plan has been installed. */
 bool versions_is_current(const struct agent *agent, const struct height_plan *plan);

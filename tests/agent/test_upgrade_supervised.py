@@ -143,7 +143,7 @@ class Switch(Scripted):
         request = self.home / "data/upgrade-info.json"
         self.net.wait_height(self.net.height() + 3)
         request.touch()
-        poll(lambda: read_record_part(self.agent.dir, "height")["past_ns"] >= request.stat().st_mtime_ns, "the record is saved again")
+        poll(lambda: read_record_part(self.agent.dir, "trial")["upgrade"]["past_ns"] >= request.stat().st_mtime_ns, "the record is saved again")
         self.assertEqual(self.list_installed(), [NEW])
 
     def test_a_missing_version_then_a_broken_one_then_a_good_one(self):
@@ -196,5 +196,5 @@ class LeftAlone(Scripted):
         self.net.wait_height(self.net.height(1) + 60, 1)  # longer than a node can take to open its RPC
         self.assertEqual(self.list_installed(), [])
         self.run_script("start")
-        poll(lambda: read_record_part(self.agent.dir, "height"), "the agent notes that the node is past it")
+        poll(lambda: read_record_part(self.agent.dir, "trial").get("upgrade", {}).get("height"), "the agent notes that the node is past it")
         self.assertEqual(self.list_installed(), [])

@@ -113,18 +113,75 @@ static void a_fix_becomes_the_previous_version_before_it_has_passed(void **state
     assert_string_equal(life.way_back.patch, "v2");
 }
 
+static void begin_switch(const char *name, uint64_t height, uint64_t fingerprint)
+{
+    sight.upgrade = (struct life_upgrade){.plan.height = height, .fingerprint = fingerprint};
+    snprintf(sight.upgrade.plan.name, sizeof sight.upgrade.plan.name, "%s", name);
+    life_take_event(&life, &sight, LIFE_STOP_FOR_UPGRADE);
+}
+
+static void name_version(const char *name)
+{
+    sight.upgrade.named = name;
+    life_take_event(&life, &sight, LIFE_VERSION_IS_BROUGHT);
+    sight.upgrade.named = NULL;
+}
+
 static void nothing_returns_after_a_switch(void **state)
 {
     (void)state;
     install_patch();
-    life_take_event(&life, &sight, LIFE_SWITCH);
+    begin_switch("v3", 50, 1);
     assert_int_equal(life.way_back.stage, WAY_BACK_CLOSED);
     assert_int_equal(ask_for(STEP_RESTORE), STEP_START);
+    assert_int_equal(life_judge_undo(&life, &sight, &(struct life_wish){.wants_data = true}),
+                     UNDO_NOT_ACROSS_UPGRADE);
+}
+
+static void a_retry_keeps_its_backup_and_a_replacement_makes_none(void **state)
+{
+    (void)state;
+    begin_switch("v2", 50, 1);
+    assert_false(life_keeps_copies(&life));
+    life_take_event(&life, &sight, LIFE_SWITCH);
+    begin_switch("v2", 50, 1);
+    assert_true(life_keeps_copies(&life) && !life_awaits_upgrade(&life));
+    finish(STEP_REINIT);
+    assert_true(!life_owes_install(&life) && !life.has_started);
+    begin_switch("v2", 50, 2);
+    assert_true(life_owes_install(&life) && life_awaits_upgrade(&life));
+    begin_switch("v2", 90, 2);
+    assert_true(life.owed == STEP_STOP && !life_awaits_upgrade(&life));
+}
+
+static void the_operators_latest_choice_counts(void **state)
+{
+    (void)state;
+    sight.upgrade = (struct life_upgrade){.plan = {"v2", 50}};
+    name_version("v2.1");
+    begin_switch("v2", 50, 1);
+    life_take_event(&life, &sight, LIFE_SWITCH);
+    begin_switch("v2", 50, 0); /* the Engine does not answer */
+    begin_switch("v2", 50, 1);
+    assert_string_equal(life.version, "v2.1");
+    begin_switch("v2", 50, 2);
+    assert_string_equal(life.version, "");
+}
+
+static void a_version_that_is_named_during_the_installation_follows_it(void **state)
+{
+    (void)state;
+    begin_switch("v2", 50, 1);
+    life_take_event(&life, &sight, LIFE_SWITCH);
+    name_version("v2.1");
+    finish(STEP_REINIT);
+    assert_true(life_owes_install(&life));
 }
 
 /* --- the page --- */
 
-static const char *const stage_names[] = {"proven", "requested", "on trial", "returning", "stays"};
+static const char *const stage_names[] = {"proven",   "final",     "requested",
+                                          "on trial", "returning", "stays"};
 static const char *const step_names[] = {[STEP_NONE] = "none",
                                          [STEP_STOP] = "stop",
                                          [STEP_REINIT] = "install",
@@ -151,7 +208,17 @@ static const char *const event_names[LIFE_EVENT_COUNT] = {
     [LIFE_PASSES] = "the version passes its trial",
     [LIFE_RESTORED_BY_HAND] = "you have restored the previous version in a maintenance",
     [LIFE_ROLLBACK_IS_DROPPED] = "the turn has dropped its rollback, and the node runs",
-    [LIFE_SWITCH] = "an upgrade installs its version",
+    [LIFE_UPGRADE_IS_NEEDED] =
+        "the node needs an upgrade that its `upgrade-info.json` does not name",
+    [LIFE_VERSION_IS_BROUGHT] = "you name or replace the version for an upgrade that is due",
+    [LIFE_STOP_FOR_UPGRADE] = "an upgrade's height has come",
+    [LIFE_SWITCH] = "the upgrade installs its version",
+    [LIFE_UPGRADE_IS_INSTALLED] = "that version has been installed",
+    [LIFE_UPGRADE_IS_FOUND] = "that version is found to be installed",
+    [LIFE_HAS_STARTED] = "that version has been started",
+    [LIFE_UPGRADE_IS_OVER] = "that version signs, or the node has passed the height",
+    [LIFE_SWITCH_IS_DROPPED] = "the node no longer needs the upgrade",
+    [LIFE_LAUNCH] = "the ladder installs the version of an attempt",
     [LIFE_OVERTAKEN] = "the node has been started in place of a rollback"};
 
 static void print_row(FILE *out, const struct life_row *row)
@@ -196,6 +263,9 @@ int main(void)
         TEST(a_further_version_takes_back_a_rollback),
         TEST(a_fix_becomes_the_previous_version_before_it_has_passed),
         TEST(nothing_returns_after_a_switch),
+        TEST(a_retry_keeps_its_backup_and_a_replacement_makes_none),
+        TEST(the_operators_latest_choice_counts),
+        TEST(a_version_that_is_named_during_the_installation_follows_it),
         TEST(the_page_has_the_table),
     };
 #undef TEST

@@ -93,7 +93,8 @@ static struct life_sight look(const struct host *host)
         .is_turn_offline = host->turn_step != STEP_NONE,
         .works = host->runs,
         .has_passed = true,
-        .has_reached_upgrade = host->is_switch_due};
+        .has_reached_upgrade = host->is_switch_due,
+        .upgrade.plan = {"v4", 100}};
 }
 
 static void take_event(struct host *host, enum life_event event)
@@ -109,11 +110,9 @@ static void begin_step(struct host *host)
     const struct life *life = &host->record.life;
     bool was_on_trial = life->stage == LIFE_ON_TRIAL;
     take_event(host, doing->event);
-    if (doing->cause == CAUSE_HEIGHT && doing->step == OWNER_INSTALL) {
-        take_event(host, LIFE_SWITCH);
-        host->given_up =
-            NO_VERSION; /* its data have reached the height, and the upgrade needs them */
-    }
+    if (doing->cause ==
+        CAUSE_HEIGHT) /* its data have reached the height, and the upgrade needs them */
+        host->given_up = NO_VERSION;
     if (life->stage == LIFE_RETURNING && host->installed != host->previous &&
         (was_on_trial || life_takes_way_back(doing->event)))
         host->given_up = host->installed;
@@ -191,12 +190,14 @@ static void end_step(struct host *host, bool ok)
     if (!owner_end_step(&host->record, ok) || !ok)
         return;
     host->is_switch_due &= done.cause != CAUSE_HEIGHT;
+    if (done.cause == CAUSE_HEIGHT)
+        take_event(host, LIFE_UPGRADE_IS_OVER);
     if (done.cause != CAUSE_TURN)
         return;
     (void)change_ended(&change, true, CHANGE_NO_WAY_BACK);
     host->turn_step = change.step;
     host->is_reboot &= done.goal != WANT_INSTALL;
-    if (done.event == LIFE_GIVE_UP_TOO_LATE)
+    if (done.event == LIFE_GIVE_UP_TOO_LATE && life_is_changing(&host->record.life))
         take_event(host, LIFE_OVERTAKEN);
 }
 
@@ -304,6 +305,8 @@ static bool remember(const struct host *host, uint32_t *count)
                                life->has_started,
                                life->wants_return,
                                life->has_switched,
+                               life->owed,
+                               life->is_upgraded,
                                *life->version ? (uint8_t)life->version[1] : 0,
                                life->way_back.stage,
                                (uint8_t)life->way_back.patch[1],

@@ -15,6 +15,7 @@
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/missed_fork.h"
+#include "node/upgrade/target.h"
 #include "node/upgrade/upgrade.h"
 #include "node/state/permit.h"
 
@@ -108,18 +109,23 @@ const char *at_height_get_failing_name(const struct agent *agent)
     return NULL;
 }
 
-bool supervised_awaits_target(const struct agent *agent);
-bool supervised_awaits_target(const struct agent *agent)
+bool target_is_awaited(const struct agent *agent)
 {
     (void)agent;
     return false;
 }
 
-bool supervised_request_target(struct agent *agent, const char *target, struct fault *fault);
-bool supervised_request_target(struct agent *agent, const char *target, struct fault *fault)
+bool at_height_name_version(struct agent *agent, const char *target, struct fault *fault);
+bool at_height_name_version(struct agent *agent, const char *target, struct fault *fault)
 {
     (void)agent;
     return fault_set(fault, "no upgrade waits for %s", target);
+}
+
+void at_height_note(struct agent *agent, enum life_event event, const struct height_plan *plan);
+void at_height_note(struct agent *agent, enum life_event event, const struct height_plan *plan)
+{
+    (void)agent, (void)event, (void)plan;
 }
 
 void agent_changed(struct agent *agent)

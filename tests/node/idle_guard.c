@@ -72,14 +72,16 @@ bool guard_signs_elsewhere(const struct agent *a)
     return false;
 }
 
-void guard_note_switch(struct agent *a)
+bool guard_note_upgrade(struct agent *a, enum life_event event, const struct life_upgrade *upgrade,
+                        struct fault *fault)
 {
-    (void)a;
+    (void)a, (void)event, (void)upgrade, (void)fault;
+    return true;
 }
 
-void guard_take_event(struct agent *a, enum life_event event)
+void guard_take_event(struct agent *a, const struct life_sight *sight, enum life_event event)
 {
-    (void)a, (void)event;
+    (void)a, (void)sight, (void)event;
 }
 
 bool guard_has_version_failed(const struct agent *a, const char *version)

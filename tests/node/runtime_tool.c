@@ -204,6 +204,7 @@ struct tool {
     struct runtime *runtime;
     struct services *services;
     struct runtime_facts *facts;
+    struct life life;
     char line[ROOM];
     size_t length;
     bool stop_node;
@@ -321,7 +322,11 @@ static void beside(struct tool *tool, const char *version)
 static void aim(struct tool *tool, const char *target, bool instead)
 {
     struct fault fault;
-    if ((instead ? runtime_aim_instead : runtime_aim)(tool->runtime, target, &fault))
+    enum life_stage stage = tool->life.stage;
+    tool->life.stage = instead ? LIFE_ON_TRIAL : LIFE_PROVEN;
+    bool is_aimed = runtime_aim(tool->runtime, target, &fault);
+    tool->life.stage = stage;
+    if (is_aimed)
         say("aimed %s", runtime_target(tool->runtime));
     else
         say("fault %s", fault.text);
@@ -346,7 +351,7 @@ static void plan(struct tool *tool, char *words)
     if (strcmp(found.target, "-") == 0)
         found.target = "";
     found.boots = strcmp(strtok(NULL, " "), "yes") == 0;
-    found.trial = tool->facts->trial;
+    found.trial = life_keeps_previous(&tool->life);
     for (char *id; (id = strtok(NULL, " ")); found.count++) {
         struct service *service = &found.list[found.count];
         service->wanted = &wanted[found.count];
@@ -417,7 +422,7 @@ static int obey(struct tool *tool, char *line)
     else if (strcmp(line, "instead") == 0)
         aim(tool, rest, true);
     else if (strcmp(line, "trial") == 0)
-        tool->facts->trial = strcmp(rest, "yes") == 0;
+        tool->life.stage = strcmp(rest, "yes") == 0 ? LIFE_ON_TRIAL : LIFE_PROVEN;
     else if (strcmp(line, "migrates") == 0)
         tool->facts->is_migrating = strcmp(rest, "yes") == 0;
     else if (strcmp(line, "switches") == 0)
@@ -425,7 +430,8 @@ static int obey(struct tool *tool, char *line)
     else if (strcmp(line, "silent") == 0)
         tool->facts->is_silent = strcmp(rest, "yes") == 0;
     else if (strcmp(line, "unproven") == 0)
-        tool->facts->is_switch_unproven = strcmp(rest, "yes") == 0;
+        tool->life = (struct life){.stage = strcmp(rest, "yes") == 0 ? LIFE_FINAL : LIFE_PROVEN,
+                                   .is_upgraded = true};
     else if (strcmp(line, "synced") == 0)
         tool->facts->is_in_sync = strcmp(rest, "yes") == 0;
     else if (strcmp(line, "health") == 0)
@@ -515,7 +521,8 @@ static int serve(struct tool *tool, struct settings *settings)
                                   .height = 4711,
                                   .attempt = 2,
                                   .plain = getenv("RUNTIME_TOOL_PLAIN") != NULL,
-                                  .trial = time_of("RUNTIME_TOOL_TRIAL") > 0};
+                                  .life = &tool->life};
+    tool->life.stage = time_of("RUNTIME_TOOL_TRIAL") > 0 ? LIFE_ON_TRIAL : LIFE_PROVEN;
     if (time_of("RUNTIME_TOOL_ATTEMPT") > 0)
         facts.attempt = (uint32_t)time_of("RUNTIME_TOOL_ATTEMPT");
     tool->facts = &facts;

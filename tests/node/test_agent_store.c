@@ -229,11 +229,6 @@ bool runtime_aim(struct runtime *r, const char *target, struct fault *fault)
     return true;
 }
 
-bool runtime_aim_instead(struct runtime *r, const char *target, struct fault *fault)
-{
-    return runtime_aim(r, target, fault);
-}
-
 const char *runtime_previous(const struct runtime *r)
 {
     (void)r;

@@ -357,7 +357,7 @@ static void a_past_plan_is_not_pending_during_a_later_switch(void **state)
 {
     (void)state;
     write_file("home/data/upgrade-info.json", "{\"name\":\"v1\",\"height\":100}");
-    switch_record_begin(&agent->upgrade->at_height.record, &plan);
+    agent->owner.life = (struct life){.stage = LIFE_FINAL, .upgrade = plan, .owed = STEP_STOP};
     assert_int_equal(versions_read_pending(agent, false).height, 0);
     struct height_facts *facts = &agent->upgrade->at_height.facts;
     *facts = (struct height_facts){.asked.height = 100, .shown = HEIGHT, .halted = true};
@@ -385,7 +385,8 @@ static void the_chain_is_halted_at_the_block_that_old_nodes_have_stored(void **s
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     (void)state;
-    at_height->plan = at_height->trial.plan = plan;
+    at_height->plan = plan;
+    agent->owner.life = (struct life){.stage = LIFE_FINAL, .upgrade = plan, .is_upgraded = true};
     at_height->facts.head = HEIGHT + 1;
     assert_false(at_height_has_halted(agent)); /* after a voted plan, that is a new block */
     *record = (struct agreed_record){.stage = AGREED_INSTALLED, .plan = plan, .sdk = SDK_STAYS};

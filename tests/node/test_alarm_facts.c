@@ -172,7 +172,7 @@ static void any_version_can_be_loading_after_its_start(void **state)
 static void a_plain_reboot_spares_a_migration(void **state)
 {
     (void)state;
-    night.agent->node.facts.is_switch_unproven = true;
+    night.agent->owner.life = (struct life){.stage = LIFE_FINAL, .is_upgraded = true};
     night.agent->guard.progress.answers = false;
     poll_after(0);
     assert_true(is_refused_as_migration(false)); /* it cannot be watched */

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "node/base/file.h"
+#include "node/base/record_file.h"
 #include "node/guard/guard.h"
 #include "node/runtime/internal.h"
 #include "tests/node/desk_world.h"
@@ -45,7 +46,8 @@ static int begin_test(void **state)
     facts->self_at.read_ms = zclock_mono();
     record = &agent->guard.trial.record;
     driver = (struct runtime_driver){.starts = true, .runs_commands = true};
-    runtime = (struct runtime){.driver = &driver, .target = "v2"};
+    runtime =
+        (struct runtime){.config.facts = &agent->node.facts, .driver = &driver, .target = "v2"};
     agent->runtime = &runtime;
     return 0;
 }
@@ -66,7 +68,7 @@ static enum coord_step_kind ask_for(enum coord_step_kind asked)
     const struct life_sight sight = guard_gather_life_sight(agent);
     enum life_event event = life_judge_request(&agent->owner.life, &sight, asked);
     enum coord_step_kind step = life_find_row(agent->owner.life.stage, event).step;
-    guard_take_event(agent, event);
+    guard_take_event(agent, &sight, event);
     return step;
 }
 
@@ -303,7 +305,7 @@ static void a_version_that_was_given_up_does_not_lower_the_bar(void **state)
     begin_install();
     assert_int_equal(judge_rhythm(a_third, 6000, false), VERDICT_SIGNS_TOO_LITTLE);
 
-    guard_take_event(agent, LIFE_OVERTAKEN);
+    guard_take_event(agent, &(struct life_sight){.installed = ""}, LIFE_OVERTAKEN);
     make_blocks(a_third, VIEW_BLOCKS_KEPT);
     begin_install();
     assert_int_equal(judge_rhythm(a_third, 6000, false), VERDICT_PASSED);
@@ -487,6 +489,37 @@ static void a_node_is_in_sync_only_after_a_recent_block(void **state)
     assert_false(guard_is_node_in_sync(agent));
 }
 
+/* Saves the record of a switch as 0.3.0 has it, and returns what the life is then, also after it has been saved. */
+static const struct life *load_earlier_switch(const char *stage, bool owes_start)
+{
+    const char *dir = agent_dir(agent);
+    (void)file_remove(dir, "owner.json");
+    assert_true(record_save_part(dir, RECORD_HEIGHT,
+                                 json_pack("{s:s, s:i, s:s, s:b, s:s, s:i}", "name", "V2 \"beta\"",
+                                           "height", 50, "stage", stage, "owes_start", owes_start,
+                                           "target", "v2.1", "past_ns", 7),
+                                 NULL));
+    agent->guard.trial.saved_ms = 0;
+    guard_load_trial(agent);
+    reload_record();
+    assert_null(record_load_part(dir, RECORD_HEIGHT));
+    assert_true(life_is_about(&agent->owner.life, &(struct height_plan){"V2 \"beta\"", 50}));
+    return &agent->owner.life;
+}
+
+static void a_switch_of_an_earlier_release_continues(void **state)
+{
+    (void)state;
+    const struct life *life = load_earlier_switch("stopping", true);
+    assert_true(life_owes_install(life) && !life_keeps_copies(life));
+    assert_string_equal(life->version, "v2.1");
+    assert_true(life_keeps_copies(load_earlier_switch("installing", true)));
+    assert_true(life_awaits_upgrade(load_earlier_switch("installed", true)) && !life->has_started);
+    assert_true(life_awaits_upgrade(load_earlier_switch("installed", false)) && life->has_started);
+    assert_int_equal(load_earlier_switch("done", false)->stage, LIFE_PROVEN);
+    assert_true(life->is_upgraded && life->past_ns == 7);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin_test, end_test)
@@ -506,6 +539,7 @@ int main(void)
         TEST(the_operator_can_return_over_the_height),
         TEST(a_first_installation_at_the_height_is_undone),
         TEST(a_version_by_hand_stays_although_its_name_begins_like_the_failed_one),
+        TEST(a_switch_of_an_earlier_release_continues),
         TEST(a_waiver_lasts_as_long_as_its_request),
         TEST(a_request_that_replaces_a_waived_one_has_a_budget),
         TEST(a_node_is_in_sync_only_after_a_recent_block),

@@ -382,7 +382,8 @@ static bool on_runtime_note(void *owner, const char *kept)
  * the steps. */
 static void attach_runtime(void)
 {
-    static const struct runtime_facts facts = {.height = 0};
+    static const struct life life = {.stage = LIFE_PROVEN};
+    static const struct runtime_facts facts = {.life = &life};
     struct settings *settings = (struct settings *)desk_agent->settings;
     struct fault fault;
     assert_true(settings_read_flag(settings, SETTING_RUNTIME_DRIVER, "command", &fault));

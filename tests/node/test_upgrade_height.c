@@ -121,8 +121,8 @@ static bool perform_step(struct world *w)
 static void perform_effects(struct world *w, enum height_effect effect)
 {
     const struct owner_sight sight = {.is_turn_running = true};
-    if (effect == HEIGHT_WRITE || effect == HEIGHT_PASS) {
-        w->has_info_file = effect == HEIGHT_WRITE;
+    if (effect == HEIGHT_NOTE || effect == HEIGHT_PASS) {
+        w->has_info_file = effect == HEIGHT_NOTE;
         (void)pass_crash_point(w);
     } else if (effect != HEIGHT_NOTHING) {
         assert_int_equal(effect, HEIGHT_SWITCH);
@@ -352,11 +352,15 @@ static void test_a_node_that_its_settings_have_stopped(void **state)
 static void test_current_version_can_be_reinstalled(void **state)
 {
     const struct height_plan trial = {"v2", PLAN};
-    struct height_facts facts = {.now = {1000}, .restart_plan = &trial, .node = HEIGHT_NODE_ENDS};
+    struct height_facts facts = {.now = {1000},
+                                 .unfinished = trial,
+                                 .node = HEIGHT_NODE_ENDS,
+                                 .there = true,
+                                 .was_polled = true};
     struct height_machine machine = {.pause_ms = 0};
     (void)state;
     assert_int_equal(height_decide(&machine, &facts), HEIGHT_SWITCH);
-    assert_string_equal(machine.plan.name, "v2");
+    assert_string_equal(height_find_due_plan(&facts).name, "v2");
 }
 
 /* A patch that was linked by hand exits once, long after the chain's latest upgrade. That does not
