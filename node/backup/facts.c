@@ -127,7 +127,7 @@ bool backup_is_in_place(const struct backup *backup, const char *path)
     return is_same;
 }
 
-bool backup_facts_are_of_ended_chain(const struct backup *backup, const char *path)
+bool backup_facts_are_of_other_genesis(const struct backup *backup, const char *path)
 {
     const struct signing_owner now = signing_owner_read(backup->tree.home);
     struct signing_owner then = now;

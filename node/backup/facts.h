@@ -26,7 +26,7 @@ bool backup_facts_are_current(const struct backup *backup, const char *path);
 bool backup_is_in_place(const struct backup *backup, const char *path);
 
 /* Returns whether the backup at `path` is known to be of a different genesis from the node's. */
-bool backup_facts_are_of_ended_chain(const struct backup *backup, const char *path);
+bool backup_facts_are_of_other_genesis(const struct backup *backup, const char *path);
 
 /* Sets the path in `place` to where that part of the node's state, such as db_dir, was when the
  * backup at `path` was made. Returns false if the backup has not recorded that. */

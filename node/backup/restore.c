@@ -308,12 +308,7 @@ static bool select_backup(struct restore_plan *plan, struct fault *fault)
                          "%s is a backup of a different node, whose data are %.150s; --force "
                          "restores it all the same",
                          request->name, *mark.data ? mark.data : "another user's");
-    if (!request->is_forced && !request->is_rollback &&
-        backup_facts_are_of_ended_chain(backup, plan->source))
-        return fault_set(fault,
-                         "%s is of a chain that has ended, and the node has a new genesis since: "
-                         "sync the node, or take a snapshot; --force restores it all the same",
-                         request->name);
+    plan->result->has_other_genesis = backup_facts_are_of_other_genesis(backup, plan->source);
     snprintf(plan->result->version, sizeof plan->result->version, "%s",
              backup->plain ? "" : mark.label);
     return true;

@@ -21,7 +21,7 @@ struct restore_request {
     bool takes_backup_settings;
     bool is_rollback; /* the agent gives up a version, whose data can go when the disk is full */
     bool may_discard; /* the present data can be removed first if there is no room for both */
-    bool is_forced;   /* even a backup of a different node or chain, or one that lacks a database */
+    bool is_forced;   /* even a backup of a different node, or one that lacks a database */
     /* Is told where the present WAL will be, before anything is copied. The path can end with "*". Can be NULL. */
     void (*announce_wal)(const char *path);
 };
@@ -32,6 +32,7 @@ struct restore_result {
     char settings
         [FAULT_MAX]; /* what has changed in them and where the replaced files are; "" for nothing */
     char folder[FAULT_MAX]; /* likewise for the version's folder */
+    bool has_other_genesis; /* the node's is not the one with which the backup was made */
     bool is_used_up;        /* the backup no longer exists */
     bool
         was_interrupted; /* and an earlier restore, which is finished now, has used it up; nothing else is known */

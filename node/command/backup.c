@@ -277,6 +277,11 @@ static void print_restored(const struct backup *backup, const char *name,
     if (result->is_used_up)
         puts("there was no room for a copy, so the backup itself has become the node's data");
     printf("%s is restored, and the data that it replaced is in %s\n", name, result->replaced);
+    if (result->has_other_genesis)
+        print_line(stderr,
+                   "warning: %s was made with a different genesis: before you start the node, put "
+                   "that one back; if its chain has ended, take a snapshot of the new chain",
+                   name);
     if (backup_is_full(backup->data))
         printf("the disk is full: remove %s if you do not need it\n", result->replaced);
 }
@@ -394,8 +399,7 @@ static const struct command_option options[] = {
     {"settings", NULL,
      "restore config/*.toml too, except for the signer, halt-height and mempool size",
      .at = offsetof(struct wishes, settings), .only = FOR_RESTORE},
-    {"force", NULL,
-     "restore even a backup of a different node or chain, or one that lacks a database",
+    {"force", NULL, "restore even a backup of a different node, or one that lacks a database",
      .at = offsetof(struct wishes, force), .only = FOR_RESTORE},
     {0}};
 

@@ -211,6 +211,16 @@ class Layouts(Case):
         self.succeed("restore", NAME, "--force")
         self.assert_data("old")
 
+    def test_a_new_genesis_only_gets_a_warning(self):
+        """A script that returns from a fork by hand can restore the data first, and then the genesis."""
+        host = self.make_host()
+        put_file(host.home / "config" / "genesis.json", '{"chain_id": "test-1"}')
+        self.succeed("make", NAME)
+        host.write_files("new")
+        put_file(host.home / "config" / "genesis.json", '{"chain_id": "test-2"}')
+        self.assertIn("was made with a different genesis", self.succeed("restore", NAME))
+        self.assert_data("old")
+
     def test_a_different_node_is_left_alone(self):
         """Its backup has a link to its database, and says where its contracts are. Neither may be written to, nor the backup used up."""
         other = self.make_host(database="link", wasm=True)
