@@ -137,6 +137,7 @@ add_library(stagger_node STATIC
     base/wake.c
     base/watch.c
     binary/download.c
+    binary/draft.c
     binary/fetch.c
     binary/image_watch.c
     binary/install.c
@@ -146,6 +147,7 @@ add_library(stagger_node STATIC
     binary/ready.c
     binary/resource.c
     binary/sources.c
+    binary/unchanged.c
     binary/unpack.c
     chain/ask.c
     chain/chain.c
@@ -204,6 +206,8 @@ add_library(stagger_node STATIC
     command/patch.c
     command/options.c
     command/plan_view.c
+    command/prepare_image.c
+    command/prepare_place.c
     command/prepare_test.c
     command/replay.c
     command/rights.c

@@ -168,6 +168,24 @@ bool version_copy_make_for_trial(const struct backup *backup, struct fault *faul
     return save_copy(backup, TRIAL_COPY, false, fault);
 }
 
+bool version_copy_make_if_missing(const struct cosmovisor *tree, int draft, struct fault *fault)
+{
+    char version[RUNTIME_TARGET_MAX], root[COSMOVISOR_PATH_MAX];
+    if (!cosmovisor_current(tree, version, NULL) || !version_needs_trial_copy(tree, version))
+        return true;
+    snprintf(root, sizeof root, "%s/cosmovisor", tree->home);
+    int OPENED above = disk_folder(root, fault);
+    int OPENED store = above < 0 ? -1 : tree_open_store(above, fault);
+    if (store < 0 || !build_copy(&(struct backup){.tree = *tree}, draft, root, fault))
+        return false;
+    if (renameat(draft, COPY_PART, store, COPY) != 0) {
+        version_copy_remove_for_trial(tree);
+        if (renameat(draft, COPY_PART, store, TRIAL_COPY) != 0)
+            return disk_fault(TRIAL_COPY, fault);
+    }
+    return fsync(store) == 0 || disk_fault(TREE_STORE, fault);
+}
+
 void version_copy_remove_for_trial(const struct cosmovisor *tree)
 {
     char trial[COSMOVISOR_PATH_MAX], old[COSMOVISOR_PATH_MAX];

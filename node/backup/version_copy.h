@@ -49,6 +49,12 @@ bool version_needs_trial_copy(const struct cosmovisor *tree, const char *version
 /* Saves a copy of the current version while it is on trial, and keeps that of the previous version. */
 MUST_CHECK bool version_copy_make_for_trial(const struct backup *backup, struct fault *fault);
 
+/* Saves a copy of the current version if the node has run it and the agent has not made one yet, before
+ * its files are replaced. It is built in the open folder `draft` of the tree, since the agent might be
+ * making its own. A copy of a different version stays: it can be the way back. */
+MUST_CHECK bool version_copy_make_if_missing(const struct cosmovisor *tree, int draft,
+                                             struct fault *fault);
+
 /* Removes the copy that a failed trial has left. */
 void version_copy_remove_for_trial(const struct cosmovisor *tree);
 

@@ -83,10 +83,14 @@ static bool find_version_place(const char *binary, struct version_place *place)
         return false;
     memcpy(place->tree, place->folder, sizeof place->tree);
     const char *version = cut_last_part(place->tree);
-    char *above = strrchr(place->tree, '/');
-    if (!above || strcmp(above, "/upgrades") != 0)
-        return strcmp(version, "genesis") == 0;
-    *above = '\0';
+    const char *above = strrchr(place->tree, '/');
+    if (above && strcmp(above, "/upgrades") == 0)
+        (void)cut_last_part(place->tree);
+    else if (strcmp(version, "genesis") != 0)
+        return false;
+    above = strrchr(place->tree, '/');
+    if (above && strncmp(above + 1, VERSION_ENV_DRAFT, strlen(VERSION_ENV_DRAFT)) == 0)
+        (void)cut_last_part(place->tree);
     return true;
 }
 

@@ -15,6 +15,9 @@
 #include <stddef.h>
 
 #define VERSION_ENV_MAX 32
+/* Begins the name of a folder in the tree that holds a version which is not placed yet, as
+ * DRAFT/upgrades/NAME. That counts as a version of the tree. */
+#define VERSION_ENV_DRAFT ".fetched.stagger"
 
 /* Begins as {.count = 0}, and is freed with version_env_clear(). */
 struct version_env {

@@ -2,6 +2,7 @@
 #include "node/binary/fetch.h"
 
 #include <ctype.h>
+#include <czmq.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/evp.h>
@@ -15,23 +16,18 @@
 #include "node/binary/internal.h"
 #include "node/home/binary_check.h"
 #include "node/base/lock.h"
-#include "node/base/marked.h"
+#include "node/backup/version_copy.h"
+#include "node/base/version_env.h"
 #include "node/base/disk.h"
 #include "node/base/rights.h"
 #include "proto/base/encoding.h"
 
 #define FROM_OPERATOR "by the operator"
 #define KEY_MAX 700
-#define BUSY "another `stagger upgrade prepare` is running here"
+#define LOCK_MS 2000           /* for another command's rename */
+#define DOWNLOAD_LOCK_MS 20000 /* the same, if a download would be lost */
+#define LOCK_AGAIN_MS 50
 #define LAST_PIECE ((uint64_t)1 << 20) /* more than one write of a download needs */
-
-struct install {
-    const struct fetch *fetch;
-    int tree, draft;                    /* open folders */
-    bool replace;                       /* the installed binary */
-    char folder[COSMOVISOR_FOLDER_MAX]; /* of the version */
-    struct folder_lock lock;
-};
 
 /* --- finding the source --- */
 
@@ -158,11 +154,17 @@ static bool is_newer_than_note(const char *binary, const char *note)
     return of_binary.st_mtim.tv_nsec > of_note.st_mtim.tv_nsec;
 }
 
+bool fetch_is_from_operator(const struct cosmovisor *tree, const char *name)
+{
+    char known[KEY_MAX], path[COSMOVISOR_PATH_MAX], note[COSMOVISOR_PATH_MAX];
+    return find_plan_note(tree, name, note) && cosmovisor_binary(tree, name, path, NULL) &&
+           (is_newer_than_note(path, note) || !read_plan_note(tree, name, known));
+}
+
 bool fetch_is_binary_outdated(const struct fetch *fetch)
 {
-    char wanted[KEY_MAX], known[KEY_MAX], path[COSMOVISOR_PATH_MAX], note[COSMOVISOR_PATH_MAX];
-    if (find_plan_note(fetch->tree, fetch->name, note) &&
-        cosmovisor_binary(fetch->tree, fetch->name, path, NULL) && is_newer_than_note(path, note))
+    char wanted[KEY_MAX], known[KEY_MAX];
+    if (fetch_is_from_operator(fetch->tree, fetch->name))
         return false;
     return read_plan_note(fetch->tree, fetch->name, known) && *known &&
            *format_source_key(&fetch->source, wanted) && strcmp(known, wanted) != 0 &&
@@ -177,15 +179,16 @@ bool fetch_is_from_plan(const struct cosmovisor *tree, const char *name)
 
 /* Writes bin/.plan in the draft: the checksum or address by which the plan specifies the binary, or
  * that the operator supplied it. A second line has what it was in the end, `listed`. */
-static bool write_plan_note(const struct install *install, const char *listed, struct fault *fault)
+static bool write_plan_note(const struct fetch_draft *draft, const char *listed,
+                            struct fault *fault)
 {
     char key[KEY_MAX], text[2 * KEY_MAX + 2];
-    (void)format_source_key(&install->fetch->source, key);
-    if (install->fetch->replace_existing)
+    (void)format_source_key(&draft->fetch->source, key);
+    if (draft->fetch->replace_existing)
         snprintf(text, sizeof text, FROM_OPERATOR "\n");
     else
         snprintf(text, sizeof text, "%s\n%s\n", hash_key_if_secret(key), listed);
-    return install_write_note(install->draft, INSTALL_NOTE, text, fault);
+    return install_write_note(draft->fd, INSTALL_NOTE, text, fault);
 }
 
 /* --- a list that changes --- */
@@ -244,87 +247,66 @@ enum fetch_listing fetch_recheck_list(const struct fetch *fetch, struct fault *f
     return FETCH_LIST_UNREAD;
 }
 
-/* --- building and installing the draft --- */
+/* --- filling the draft --- */
 
-/* Removes the draft, the temporary folder of a download. Its name marks it as stagger's. */
-static bool remove_draft(int tree, struct fault *fault)
-{
-    return marked_remove(tree, DRAFT, NULL, &(struct mark_owner){.data = ""}, fault);
-}
-
-/* Checks that the binary in the draft is a script, or an ELF file for this machine. One that is going
- * to be tested also has to be whole. The fault leaves out the draft's path, which is gone afterwards. */
-static bool check_draft_binary(const struct fetch *fetch, struct fault *fault)
+/* Checks that the binary in the draft is a whole script or ELF file for this machine. The fault leaves
+ * out the draft's path, which is gone afterwards. */
+static bool check_draft_binary(const struct fetch_draft *draft, struct fault *fault)
 {
     char path[COSMOVISOR_PATH_MAX];
     struct fault why;
-    snprintf(path, sizeof path, "%s%s/" DRAFT_VERSION "/bin/%s",
-             fetch->scratch ? fetch->scratch : fetch->tree->home,
-             fetch->scratch ? "" : "/cosmovisor/" DRAFT, fetch->tree->name);
+    snprintf(path, sizeof path, "%.4000s/" DRAFT_VERSION "/bin/%s", draft->path,
+             draft->fetch->tree->name);
     if (!binary_check_format(path, &why)) {
         const char *colon = strrchr(why.text, ':'), *cause = colon ? colon + 2 : why.text;
         return fault_set(fault, "%s%s", strncmp(cause, "is ", 3) == 0 ? "it " : "", cause);
     }
-    return !fetch->test || !binary_is_cut_short(path) ||
+    return draft->fetch->takes_broken || !binary_is_cut_short(path) ||
            fault_set(fault, "it is cut short, as after an interrupted copy, and does not run here");
 }
 
 /* Builds the version from sources in the draft. */
-static bool build_into_draft(const struct install *install, struct fault *fault)
+static bool build_into_draft(const struct fetch_draft *draft, struct fault *fault)
 {
     static const char *const folders[] = {DRAFT_BUILD, DRAFT_VERSION, DRAFT_VERSION "/bin"};
-    const struct fetch *fetch = install->fetch;
+    const struct fetch *fetch = draft->fetch;
     char folder[COSMOVISOR_PATH_MAX];
     if (!fetch->build)
         return fault_set(fault, "%.200s: sources are not built here (upgrade.build)",
                          plan_info_redact_url(fetch->source.url).text);
     if (fetch->scratch)
         return true;
-    snprintf(folder, sizeof folder, "%s/cosmovisor/" DRAFT "/" DRAFT_BUILD, fetch->tree->home);
+    snprintf(folder, sizeof folder, "%.4000s/" DRAFT_BUILD, draft->path);
     for (size_t i = 0; i < sizeof folders / sizeof *folders; i++)
-        if (mkdirat(install->draft, folders[i], 0755) != 0)
+        if (mkdirat(draft->fd, folders[i], 0755) != 0)
             return disk_fault(folder, fault);
-    int OPENED bin = disk_folder_at(install->draft, DRAFT_VERSION "/bin", fault);
+    int OPENED bin = disk_folder_at(draft->fd, DRAFT_VERSION "/bin", fault);
     return bin >= 0 && sources_build(fetch, folder, bin, fault) &&
-           check_draft_binary(fetch, fault) && write_plan_note(install, "", fault);
+           check_draft_binary(draft, fault) && write_plan_note(draft, "", fault);
 }
 
 /* Downloads, verifies and unpacks the version in the draft. */
-static bool download_into_draft(const struct install *install, struct fault *fault)
+static bool download_into_draft(const struct fetch_draft *draft, struct fault *fault)
 {
-    const struct fetch *fetch = install->fetch;
+    const struct fetch *fetch = draft->fetch;
     struct plan_info_source source;
     char listed[KEY_MAX];
     bool lists_none;
-    int OPENED fd = openat(install->draft, DRAFT_DOWNLOAD,
-                           O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
+    int OPENED fd =
+        openat(draft->fd, DRAFT_DOWNLOAD, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0)
         return disk_fault(DRAFT_DOWNLOAD, fault);
     return resolve_source(fetch, &source, &lists_none, fault) &&
            download_file(fetch, &source, FETCH_BYTES_MAX, fd, fault) &&
-           ((unpack_version(fetch, install->draft, &source, fault) &&
-             check_draft_binary(fetch, fault)) ||
+           ((unpack_version(fetch, draft->fd, &source, fault) &&
+             check_draft_binary(draft, fault)) ||
             fault_within(fault, plan_info_redact_url(source.url).text)) &&
-           write_plan_note(install, format_listed_key(&source, listed), fault);
+           write_plan_note(draft, format_listed_key(&source, listed), fault);
 }
 
-static bool fill_draft(const struct install *install, struct fault *fault)
+static bool fill_draft(const struct fetch_draft *draft, struct fault *fault)
 {
-    return (install->fetch->source.version ? build_into_draft : download_into_draft)(install,
-                                                                                     fault);
-}
-
-/* Has the caller test the draft's binary, if it would replace one (F7). */
-static bool test_replacement(const struct install *install, struct fault *fault)
-{
-    const struct fetch *fetch = install->fetch;
-    char path[COSMOVISOR_PATH_MAX];
-    if (!fetch->test || !cosmovisor_binary(fetch->tree, fetch->name, path, NULL))
-        return true;
-    snprintf(path, sizeof path, "%s/cosmovisor/" DRAFT "/" DRAFT_TESTED "/bin/%s",
-             fetch->tree->home, fetch->tree->name);
-    return install_link_for_test(fetch, install->draft, install->folder, fault) &&
-           fetch->test(fetch->owner, path, fault);
+    return (draft->fetch->source.version ? build_into_draft : download_into_draft)(draft, fault);
 }
 
 /* Reads the plan's list again, and says what has come of it unless all is as before. Returns whether
@@ -343,74 +325,75 @@ static bool recheck_list_aloud(const struct fetch *fetch)
     return listing == FETCH_WITHDRAWN;
 }
 
-/* --- a dry run --- */
+/* --- the lock, which is held only for the rename --- */
 
-/* Checks that the draft could be made in cosmovisor's folder `root`. Root would first give that folder
- * to the home's owner, so only a read-only disk stops it. */
-static bool check_tree_is_free(const char *root, struct fault *fault)
+static int64_t get_lock_wait_ms(const struct fetch *fetch)
+{
+    return fetch->replace_existing ? LOCK_MS : DOWNLOAD_LOCK_MS;
+}
+
+static bool lock_tree(const struct fetch *fetch, struct folder_lock *lock, struct fault *fault)
+{
+    char root[COSMOVISOR_PATH_MAX];
+    int64_t until_ms = zclock_mono() + get_lock_wait_ms(fetch);
+    pid_t holder;
+    snprintf(root, sizeof root, "%s/cosmovisor", fetch->tree->home);
+    for (; !lock_take_folder(lock, root, LOCK_EX, 0, &holder); zclock_sleep(LOCK_AGAIN_MS))
+        if (zclock_mono() >= until_ms)
+            return fault_set(fault, DRAFT_BUSY);
+    return true;
+}
+
+static bool is_tree_locked(const char *root)
 {
     char path[COSMOVISOR_PATH_MAX];
-    if (!disk_allows(root, W_OK | X_OK) && (errno == EROFS || rights_find_caller() != 0))
-        return disk_fault(root, fault);
     snprintf(path, sizeof path, "%.4000s/" LOCK_FILE_NAME, root);
     int OPENED lock = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-    return lock < 0 || !lock_is_held(lock) || fault_set(fault, BUSY);
+    return lock >= 0 && lock_is_held(lock);
+}
+
+/* --- a dry run --- */
+
+/* Checks that the draft could be made and placed in cosmovisor's folder `root`. Root would first give
+ * that folder to the home's owner, so only a read-only disk stops it. */
+static bool check_tree_is_free(const struct fetch *fetch, const char *root, struct fault *fault)
+{
+    int64_t until_ms = zclock_mono() + get_lock_wait_ms(fetch);
+    if (!disk_allows(root, W_OK | X_OK) && (errno == EROFS || rights_find_caller() != 0))
+        return disk_fault(root, fault);
+    for (; is_tree_locked(root); zclock_sleep(LOCK_AGAIN_MS))
+        if (zclock_mono() >= until_ms)
+            return fault_set(fault, DRAFT_BUSY);
+    return true;
 }
 
 /* Makes the draft in the scratch folder, and checks that the tree's disk has room for it. A scratch
  * folder that is too small says nothing about the request. */
-static bool rehearse_install(struct install *install, const char *root, struct fault *fault)
+static bool rehearse_staging(struct fetch_draft *draft, const char *root, struct fault *fault)
 {
-    const struct fetch *fetch = install->fetch;
-    int OPENED draft = install->draft = disk_folder(fetch->scratch, fault);
-    if (draft < 0 || !check_tree_is_free(root, fault))
+    const struct fetch *fetch = draft->fetch;
+    snprintf(draft->path, sizeof draft->path, "%s", fetch->scratch);
+    draft->fd = disk_folder(fetch->scratch, fault);
+    if (draft->fd < 0 || !check_tree_is_free(fetch, root, fault))
         return false;
-    bool is_filled = fill_draft(install, fault);
-    if (!is_filled && disk_has_room(draft, LAST_PIECE, NULL))
+    bool is_filled = fill_draft(draft, fault);
+    if (!is_filled && disk_has_room(draft->fd, LAST_PIECE, NULL))
         return false;
-    uint64_t bytes = install_measure_draft(draft);
+    snprintf(draft->binary, sizeof draft->binary, "%.4000s/" DRAFT_VERSION "/bin/%s", draft->path,
+             fetch->tree->name);
+    uint64_t bytes = install_measure_draft(draft->fd);
     struct stat of_draft, of_tree;
-    bool is_same_disk = fstat(draft, &of_draft) == 0 && fstat(install->tree, &of_tree) == 0 &&
+    bool is_same_disk = fstat(draft->fd, &of_draft) == 0 && fstat(draft->tree, &of_tree) == 0 &&
                         of_draft.st_dev == of_tree.st_dev;
     if (is_same_disk)
         return is_filled;
     if (!is_filled)
         fetch->say("not checked: the file, as the temporary folder has no room for a copy; set "
                    "TMPDIR to a larger one");
-    return disk_has_room(install->tree, bytes, fault) || fault_within(fault, root);
+    return disk_has_room(draft->tree, bytes, fault) || fault_within(fault, root);
 }
 
-/* --- locking, and the entry point --- */
-
-/* Locks cosmovisor's folder `root` without waiting, creates the empty temporary folder DRAFT in it,
- * and opens that as install->draft. One that a dead process has left is removed. */
-static bool lock_and_create_draft(struct install *install, const char *root, struct fault *fault)
-{
-    pid_t holder;
-    if (!lock_take_folder(&install->lock, root, LOCK_EX, 0, &holder))
-        return fault_set(fault, BUSY);
-    if (!remove_draft(install->tree, fault))
-        return false;
-    if (mkdirat(install->tree, DRAFT, 0755) == 0)
-        install->draft = openat(install->tree, DRAFT, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return install->draft >= 0 || disk_fault(DRAFT, fault);
-}
-
-/* Makes the draft in cosmovisor's folder `root`, and moves it into its place. */
-static bool obtain_and_install(struct install *install, const char *root, struct fault *fault)
-{
-    struct fault ignored;
-    bool good =
-        lock_and_create_draft(install, root, fault) && fill_draft(install, fault) &&
-        test_replacement(install, fault) &&
-        install_version(install->fetch, install->tree, install->draft, install->folder, fault);
-    if (install->draft >= 0) {
-        disk_close(&install->draft);
-        (void)!remove_draft(install->tree, &ignored);
-    }
-    lock_release_folder(&install->lock);
-    return good;
-}
+/* --- stage, rename, take back --- */
 
 bool fetch_keeps_binary(const struct fetch *fetch)
 {
@@ -419,34 +402,123 @@ bool fetch_keeps_binary(const struct fetch *fetch)
            !fetch_is_binary_outdated(fetch);
 }
 
-bool fetch_install_binary(const struct fetch *fetch, char path[COSMOVISOR_PATH_MAX],
-                          struct fault *fault)
+static uint64_t fingerprint_placed_binary(const struct fetch *fetch)
 {
-    char root[COSMOVISOR_PATH_MAX];
-    struct install install = {fetch, -1,
-                              -1,    fetch->replace_existing || fetch_is_binary_outdated(fetch),
-                              "",    FOLDER_LOCK_NONE};
-    struct fault missing;
-    bool named = cosmovisor_folder(fetch->tree, fetch->name, install.folder);
-    *path = '\0';
-    if (!install.replace)
-        install.replace = recheck_list_aloud(fetch);
-    if (cosmovisor_binary(fetch->tree, fetch->name, path, &missing) && !install.replace)
+    char path[COSMOVISOR_PATH_MAX];
+    return cosmovisor_binary(fetch->tree, fetch->name, path, NULL) ? disk_fingerprint_file(path)
+                                                                   : 0;
+}
+
+/* Sets the version's folder in the draft, and checks that a new binary can go there. */
+static bool check_version_name(struct fetch_draft *draft, struct fault *fault)
+{
+    const struct fetch *fetch = draft->fetch;
+    char path[COSMOVISOR_PATH_MAX] = "";
+    bool replaces = fetch->replace_existing || fetch_is_binary_outdated(fetch);
+    bool is_there = cosmovisor_binary(fetch->tree, fetch->name, path, fault);
+    if (!cosmovisor_folder(fetch->tree, fetch->name, draft->folder) ||
+        (!is_there && !replaces && access(path, F_OK) == 0))
+        return false;
+    *fault->text = '\0';
+    if (fetch->replace_existing)
         return true;
-    if (!named || (access(path, F_OK) == 0 && !install.replace))
-        return *fault = missing, false;
-    if (!fetch->replace_existing &&
-        strcmp(install.folder, COSMOVISOR_GENESIS) == 0) /* it runs without a link */
+    if (strcmp(draft->folder, COSMOVISOR_GENESIS) == 0) /* it runs without a link */
         return fault_set(fault, "the plan has the name of the first version, " COSMOVISOR_GENESIS
                                 ": propose it again with a different name");
-    if (!fetch->replace_existing && install.replace &&
-        cosmovisor_is_current(fetch->tree, fetch->name))
-        return fault_set(fault,
-                         "the plan %.60s has the name of the version that is running, but a "
-                         "different binary: propose it again with a different name",
-                         fetch->name);
+    return !is_there || !cosmovisor_is_current(fetch->tree, fetch->name) ||
+           fault_set(fault,
+                     "the plan %.60s has the name of the version that is running, but a "
+                     "different binary: propose it again with a different name",
+                     fetch->name);
+}
+
+bool fetch_stage_version(const struct fetch *fetch, struct fetch_draft *draft,
+                         char path[COSMOVISOR_PATH_MAX], struct fault *fault)
+{
+    char root[COSMOVISOR_PATH_MAX];
     snprintf(root, sizeof root, "%s/cosmovisor", fetch->tree->home);
-    int OPENED tree = install.tree = disk_folder(root, fault);
-    return tree >= 0 && install_check_place(tree, install.folder, fault) &&
-           (fetch->scratch ? rehearse_install : obtain_and_install)(&install, root, fault);
+    *draft = (struct fetch_draft){.fetch = fetch, .tree = disk_folder(root, NULL), .fd = -1};
+    if (!fetch->scratch)
+        draft_remove_abandoned(draft->tree);
+    bool is_withdrawn = fetch_keeps_binary(fetch) && recheck_list_aloud(fetch);
+    *path = '\0';
+    (void)!cosmovisor_binary(fetch->tree, fetch->name, path, NULL);
+    if (!is_withdrawn && fetch_keeps_binary(fetch))
+        return true;
+    draft->seen = fingerprint_placed_binary(fetch);
+    if (draft->tree < 0)
+        draft->tree = disk_folder(root, fault);
+    if (draft->tree < 0 || !check_version_name(draft, fault) ||
+        !install_check_place(draft->tree, draft->folder, fault))
+        return false;
+    if (fetch->scratch)
+        return rehearse_staging(draft, root, fault);
+    return draft_create(draft, fault) && fill_draft(draft, fault) && install_stage(draft, fault);
+}
+
+/* Checks, for the operator's URL, that no file of the operator's has come during the download. */
+static bool check_not_overtaken(const struct fetch_draft *draft, struct fault *fault)
+{
+    const struct fetch *fetch = draft->fetch;
+    return !fetch->replace_existing || !strstr(fetch->source.url, "://") ||
+           fingerprint_placed_binary(fetch) == draft->seen ||
+           !fetch_is_from_operator(fetch->tree, fetch->name) ||
+           fault_set(fault, "a different file has been put there during this download, and stays");
+}
+
+/* Decides again from what is there, since staging can have taken hours. The tree is locked. */
+static bool rename_into_place(struct fetch_draft *draft, struct fault *fault)
+{
+    const struct fetch *fetch = draft->fetch;
+    draft_remove_folder(draft->tree, VERSION_ENV_DRAFT); /* that of an earlier release */
+    if (fetch_keeps_binary(fetch)) {
+        fetch->say("a binary has been put there in the meantime, so the download is not used");
+        return true;
+    }
+    draft->was_current = cosmovisor_is_current(fetch->tree, fetch->name);
+    draft->replaces_current = draft->was_current && fingerprint_placed_binary(fetch) != 0;
+    if (!check_not_overtaken(draft, fault) || !check_version_name(draft, fault) ||
+        !install_version(draft, fault))
+        return false;
+    draft->seen = fingerprint_placed_binary(fetch);
+    return true;
+}
+
+bool fetch_place_draft(struct fetch_draft *draft, struct fault *fault)
+{
+    const struct fetch *fetch = draft->fetch;
+    struct folder_lock lock = FOLDER_LOCK_NONE;
+    struct fault why, line;
+    if (cosmovisor_is_current(fetch->tree, fetch->name) &&
+        !version_copy_make_if_missing(fetch->tree, draft->fd, &why)) {
+        (void)fault_set(&line, "warning: the running version has no copy for a rollback: %.300s",
+                        why.text);
+        fetch->say(line.text);
+    }
+    bool good = lock_tree(fetch, &lock, fault) && rename_into_place(draft, fault);
+    lock_release_folder(&lock);
+    return good;
+}
+
+bool fetch_take_back(struct fetch_draft *draft, struct fault *fault)
+{
+    const struct fetch *fetch = draft->fetch;
+    struct folder_lock lock = FOLDER_LOCK_NONE;
+    bool good = lock_tree(fetch, &lock, fault);
+    if (good && fingerprint_placed_binary(fetch) != draft->seen)
+        good = fault_set(fault, "it has been changed in the meantime");
+    else if (good && !draft->was_current && cosmovisor_is_current(fetch->tree, fetch->name))
+        good = fault_set(fault, "it has been installed in the meantime");
+    good = good && install_undo(draft, fault);
+    lock_release_folder(&lock);
+    return good;
+}
+
+void fetch_discard_draft(struct fetch_draft *draft)
+{
+    if (draft->fd >= 0 && *draft->name)
+        draft_remove_folder(draft->tree, draft->name);
+    disk_close(&draft->fd);
+    disk_close(&draft->tree);
+    draft->fd = draft->tree = -1;
 }

@@ -1,7 +1,7 @@
 /* Downloads or builds the binary of an upgrade, and installs it in cosmovisor's tree.
  *
- *     info (plan_info.h) ---+
- *     a URL, a local file --+--> the binary, or an archive --> checksum --> unpacked --> one rename
+ *     info (plan_info.h) ---+                                     the caller's try
+ *     a URL, a local file --+--> checksum --> unpacked in a draft --------------> one rename
  *                                                                    HOME/cosmovisor/upgrades/NAME
  *
  * It blocks, for hours at worst, so it runs in a separate process, `stagger upgrade prepare`, and
@@ -21,7 +21,9 @@
  *      came with a replaced binary goes with it, unless the operator replaces the binary alone.
  *   F6 A plan can point to a list of binaries or checksums, which its makers can change. The note
  *      also has what that list said, and a binary that it has withdrawn since is removed.
- *   F7 A binary that fails the caller's test replaces none that is there.
+ *   F7 Nothing changes before the rename, which can be taken back until the draft is discarded. Only
+ *      the rename is locked, so no command waits for another's download. A download that ends later
+ *      leaves alone what has been put there in the meantime.
  *   F8 A dry run makes the same draft in a temporary folder, and changes nothing in the tree. It
  *      builds no sources, since that runs programs.
  */
@@ -51,10 +53,26 @@ struct fetch {
     bool must_have_checksum;
     bool is_operators_choice;      /* the file or its checksum, so md5 and sha1 are enough */
     void (*say)(const char *line); /* reports progress */
-    /* Tests a binary before it replaces one (F7); NULL: it is not going to be run here. */
-    bool (*test)(void *owner, const char *path, struct fault *fault);
-    void *owner;
-    const char *scratch; /* an empty folder, which makes this a dry run (F8); or NULL */
+    bool takes_broken;             /* even a binary that is cut short */
+    const char *scratch;           /* an empty folder, which makes this a dry run (F8); or NULL */
+};
+
+/* How a draft has been placed (install.c). */
+enum fetch_way { FETCH_NOT_PLACED, FETCH_NEW_FOLDER, FETCH_BINARY_ALONE, FETCH_EXCHANGED };
+
+/* A version on its way into the tree. */
+struct fetch_draft {
+    const struct fetch *fetch;
+    char binary[COSMOVISOR_PATH_MAX]; /* where it can be tried; "": nothing is staged */
+    enum fetch_way way;
+    bool replaces_current; /* it has taken the place of the current version's binary */
+
+    int tree, fd; /* cosmovisor's folder and the draft's; -1: not open */
+    char name[32], path[COSMOVISOR_PATH_MAX]; /* of the latter */
+    char folder[COSMOVISOR_FOLDER_MAX];       /* of the version, in the tree */
+    bool is_alone;                            /* the binary has come without other files */
+    bool was_current;                         /* that version, at the rename */
+    uint64_t seen; /* the fingerprint of its binary in the tree, when this command last looked */
 };
 
 /* Returns whether the installed binary was downloaded for a plan of the same name that specified
@@ -64,6 +82,9 @@ bool fetch_is_binary_outdated(const struct fetch *fetch);
 /* Returns whether the installed binary came from a plan, not from the operator, and is not the one
  * that runs. Until the operator confirms the upgrade, it runs only in a sandbox. */
 bool fetch_is_from_plan(const struct cosmovisor *tree, const char *name);
+
+/* Returns whether the operator has supplied the installed binary, or has copied it over a download. */
+bool fetch_is_from_operator(const struct cosmovisor *tree, const char *name);
 
 /* Returns whether the installed binary was downloaded by way of a list that can change, and does not
  * run yet (F6). */
@@ -85,13 +106,24 @@ enum fetch_listing fetch_recheck_list(const struct fetch *fetch, struct fault *f
  * commit. `folder` is the absolute path of a new, empty folder. */
 MUST_CHECK bool fetch_sources(const struct fetch *fetch, const char *folder, struct fault *fault);
 
-/* Returns whether fetch_install_binary() would keep the installed binary, unless it is withdrawn. */
+/* Returns whether fetch_stage_version() would keep the installed binary, unless it is withdrawn. */
 bool fetch_keeps_binary(const struct fetch *fetch);
 
-/* Downloads or builds the binary and installs it; `path` receives its path. An existing one stays,
- * unless fetch->replace_existing is set, it was downloaded for a different plan of the same name
- * (F4), or it is withdrawn (F6). */
-MUST_CHECK bool fetch_install_binary(const struct fetch *fetch, char path[COSMOVISOR_PATH_MAX],
-                                     struct fault *fault);
+/* Downloads or builds the version in a new draft; `path` receives the path that its binary has in the
+ * tree. It stages nothing if a binary is there, unless fetch->replace_existing is set, that one was
+ * downloaded for a different plan of the same name (F4), or it is withdrawn (F6). Call
+ * fetch_discard_draft() afterwards, even after a fault. */
+MUST_CHECK bool fetch_stage_version(const struct fetch *fetch, struct fetch_draft *draft,
+                                    char path[COSMOVISOR_PATH_MAX], struct fault *fault);
+
+/* Renames the staged version into its place. If a binary has come in the meantime and stays, it
+ * succeeds with FETCH_NOT_PLACED. A running version that has no copy yet gets one first. */
+MUST_CHECK bool fetch_place_draft(struct fetch_draft *draft, struct fault *fault);
+
+/* Undoes fetch_place_draft(), unless the version has been replaced or installed since. */
+MUST_CHECK bool fetch_take_back(struct fetch_draft *draft, struct fault *fault);
+
+/* Removes the draft, with what it has replaced. */
+void fetch_discard_draft(struct fetch_draft *draft);
 
 #endif

@@ -20,6 +20,7 @@
 #define PULL_MS 60000   /* after a pull that has failed */
 #define URGENT_PULL_MS 10000
 #define VERSION_MS 60000
+#define SLOW_PAUSE_MS 60000 /* before a try that has timed out is repeated */
 
 struct image_watch {
     struct ready_config config;
@@ -37,6 +38,7 @@ struct image_watch {
     char tried_id[DOCKER_ID_MAX];
     char outcome[ERRAND_LINE_MAX]; /* the end of the sentence about that image */
     bool cannot_run;
+    int64_t repeat_at_ms; /* 0: the try has not timed out */
 };
 
 /* Sets the state and its text, and tells the owner if they have changed. */
@@ -81,6 +83,8 @@ static void on_version_ended(void *owner, bool ok, const char *text)
     struct image_watch *watch = owner;
     watch->errand = NULL;
     watch->cannot_run = !ok && is_failure_certain(watch->line);
+    if (!ok && strncmp(text, "took longer", strlen("took longer")) == 0)
+        watch->repeat_at_ms = zclock_mono() + SLOW_PAUSE_MS;
     stranger_disarm_text(watch->line);
     if (ok)
         text_fit(watch->outcome, sizeof watch->outcome, " and runs here: %.99s", watch->line);
@@ -101,6 +105,7 @@ static void try_image(struct image_watch *watch)
     memcpy(watch->tried_id, watch->image.id, sizeof watch->tried_id);
     watch->outcome[0] = watch->line[0] = '\0';
     watch->cannot_run = false;
+    watch->repeat_at_ms = 0;
     if (!watch->config.driver_command(watch->config.owner, watch->image.id, &beside, &ignored))
         return;
     memcpy(beside.command, beside.confined, sizeof beside.command);
@@ -189,7 +194,9 @@ static void on_checked(void *owner, bool ok, const char *text)
     watch->image.is_container_fit = ok || is_missing;
     snprintf(watch->image.id, sizeof watch->image.id, "%s", id ? id : "");
     text_fit(watch->image.name, sizeof watch->image.name, "%s", watch->check.target);
-    if (ok && !watch->errand && !watch->is_urgent && strcmp(watch->tried_id, watch->image.id) != 0)
+    bool needs_try = strcmp(watch->tried_id, watch->image.id) != 0 ||
+                     (watch->repeat_at_ms > 0 && zclock_mono() >= watch->repeat_at_ms);
+    if (ok && !watch->errand && !watch->is_urgent && needs_try)
         try_image(watch);
     if (ok)
         report_image(watch);

@@ -4,7 +4,7 @@
  *     the tag upgrade:NAME --missing--> the plan's image --missing--> pulled, with process.download
  *             |                               |
  *             +-------------------------------+--> the container is checked (docker/ready.h)
- *                                                  --> `BINARY version`, once for each image
+ *                                                  --> `BINARY version`, once for each image, or until it ends in time
  *
  * The operator's tag comes first, so it can replace the plan's image. That `version` fails proves
  * little, as it runs without mounts and network; only an image that cannot run on this machine is

@@ -2,7 +2,7 @@
  * already, with files of the operator's or of an earlier download (F3 and F5 of fetch.h).
  *
  *     no folder yet     it is renamed into place
- *     a binary alone    it replaces the old one, and nothing else is touched
+ *     a binary alone    it is exchanged with the old one, and nothing else is touched
  *     anything more     what has to stay is linked into the new folder, and the two are exchanged
  *
  * bin/.files lists what came with the binary, with sizes and times. A file that is not in that list,
@@ -26,6 +26,7 @@
 #include "proto/base/input.h"
 
 #define ASIDE ".replaced"
+#define SWAPPED "swapped.stagger"
 #define FILE_LIST_MAX ((size_t)16 << 20)
 #define LINE_MAX_BYTES (COSMOVISOR_PATH_MAX + 64)
 
@@ -37,6 +38,14 @@ struct installing {
     char *earlier;                /* the text of the old folder's bin/.files; NULL: it has none */
     json_t *set_aside;            /* the operator's files that got a different name */
 };
+
+static struct installing describe_installing(const struct fetch_draft *draft)
+{
+    struct installing installing = {
+        .fetch = draft->fetch, .tree = draft->tree, .draft = draft->fd, .folder = draft->folder};
+    snprintf(installing.binary, sizeof installing.binary, "bin/%s", draft->fetch->tree->name);
+    return installing;
+}
 
 /* Returns whether this is the binary, or one of stagger's notes about it. */
 static bool is_binary_or_note(const struct installing *installing, const char *path)
@@ -256,40 +265,81 @@ bool install_check_place(int tree, const char *folder, struct fault *fault)
     return S_ISDIR(about.st_mode) || fault_set(fault, "%.200s: it is a link or a file", folder);
 }
 
-/* Links everything in the open folder `from` into `to`, unless its name is taken there. What cannot
- * get a hard link gets a symbolic one to `path`, which is where `from` lies. */
-static void link_missing_files(int from, const char *path, int to)
+/* Returns whether only the binary of the version's present folder is replaced. The operator's binary
+ * alone is a patch, which keeps the libraries of the one before; a plan's is a different release. */
+static bool replaces_only_binary(const struct installing *installing, bool is_alone)
+{
+    return is_alone && (installing->fetch->replace_existing || !installing->earlier);
+}
+
+/* A folder whose files are linked for the try. */
+struct linked_folder {
+    char path[COSMOVISOR_PATH_MAX];
+    const struct installing *leaving; /* what came with its old binary is left out; or NULL */
+    bool is_in_tree;
+};
+
+/* Gives the entry `name` of `from` a hard link in `to`, unless the name is taken. It gets a symbolic one
+ * if that fails, or if it is itself a link that leads somewhere only from its place in the tree. */
+static void link_file(const struct linked_folder *source, int from, int to, const char *name,
+                      const char *path)
+{
+    char whole[COSMOVISOR_PATH_MAX];
+    bool is_linked = linkat(from, name, to, name, 0) == 0;
+    if (is_linked && (!source->is_in_tree || faccessat(to, name, F_OK, 0) == 0))
+        return;
+    if (is_linked)
+        (void)unlinkat(to, name, 0);
+    if (snprintf(whole, sizeof whole, "%s/%s", source->path, path) < (int)sizeof whole)
+        (void)!symlinkat(whole, to, name);
+}
+
+/* Links everything in the open folder `from` into `to`. `path` is where that lies in the source. */
+static void link_missing_files(const struct linked_folder *source, int from, const char *path,
+                               int to)
 {
     char below[COSMOVISOR_PATH_MAX];
+    struct stat about;
     DIR *LISTED folder = fdopendir(open_real_folder(from, "."));
     for (const char *name; (name = disk_next(folder)) != NULL;) {
         join_path(path, name, below);
-        int OPENED source = open_real_folder(from, name);
-        if (source >= 0)
+        int OPENED inner = open_real_folder(from, name);
+        if (inner >= 0)
             (void)mkdirat(to, name, 0755);
-        else if (linkat(from, name, to, name, 0) != 0)
-            (void)!symlinkat(below, to, name);
-        int OPENED target = source >= 0 ? open_real_folder(to, name) : -1;
+        else if (!source->leaving || fstatat(from, name, &about, AT_SYMLINK_NOFOLLOW) != 0 ||
+                 !came_with_old_binary(source->leaving, below, &about))
+            link_file(source, from, to, name, below);
+        int OPENED target = inner >= 0 ? open_real_folder(to, name) : -1;
         if (target >= 0)
-            link_missing_files(source, below, target);
+            link_missing_files(source, inner, below, target);
     }
 }
 
-bool install_link_for_test(const struct fetch *fetch, int draft, const char *folder,
-                           struct fault *fault)
+/* The folder for the try is called as in the tree, so that version_env.h finds its libraries. */
+bool install_stage(struct fetch_draft *draft, struct fault *fault)
 {
-    char path[COSMOVISOR_PATH_MAX];
-    if (!unpack_create_parents(draft, DRAFT_TESTED "/", fault))
+    struct installing installing = describe_installing(draft);
+    struct linked_folder source = {.leaving = NULL};
+    snprintf(source.path, sizeof source.path, "%s/", draft->folder);
+    if (!write_file_list(&installing, &draft->is_alone, fault) ||
+        !unpack_create_parents(draft->fd, source.path, fault))
         return false;
-    int OPENED tested = disk_folder_at(draft, DRAFT_TESTED, fault);
-    int OPENED version = disk_folder_at(draft, DRAFT_VERSION, fault);
-    if (tested < 0 || version < 0)
+    int OPENED tried = disk_folder_at(draft->fd, draft->folder, fault);
+    int OPENED version = disk_folder_at(draft->fd, DRAFT_VERSION, fault);
+    int OPENED old = open_real_folder(draft->tree, draft->folder);
+    if (tried < 0 || version < 0)
         return false;
-    snprintf(path, sizeof path, "%s/cosmovisor/" DRAFT "/" DRAFT_VERSION, fetch->tree->home);
-    link_missing_files(version, path, tested);
-    snprintf(path, sizeof path, "%s/cosmovisor/%s", fetch->tree->home, folder);
-    int OPENED old = open_real_folder(AT_FDCWD, path);
-    link_missing_files(old, path, tested);
+    join_path(draft->path, DRAFT_VERSION, source.path);
+    link_missing_files(&source, version, "", tried);
+    installing.earlier = read_file_list(&installing);
+    source.leaving = replaces_only_binary(&installing, draft->is_alone) ? NULL : &installing;
+    source.is_in_tree = true;
+    snprintf(source.path, sizeof source.path, "%s/cosmovisor/%s", draft->fetch->tree->home,
+             draft->folder);
+    link_missing_files(&source, old, "", tried);
+    free(installing.earlier);
+    snprintf(draft->binary, sizeof draft->binary, "%.3000s/%s/bin/%s", draft->path, draft->folder,
+             draft->fetch->tree->name);
     return true;
 }
 
@@ -324,57 +374,108 @@ static bool exchange_folders(const struct installing *installing, int old, struc
     return true;
 }
 
-/* Renames the binary and its note into the old folder. Their order leaves no plan's binary that
- * looks like the operator's, whenever the process is killed. */
-static bool replace_binary(const struct installing *installing, int old, int bin,
-                           struct fault *fault)
+/* Exchanges the file `path` of two open folders; one of them can lack it. A file system that cannot
+ * exchange needs a hard link to keep the file of `old`, which is lost if it has none either. */
+static bool exchange_files(int version, int old, const char *path)
 {
-    int OPENED version = disk_folder_at(installing->draft, DRAFT_VERSION, fault);
-    bool is_missing = faccessat(old, installing->binary, F_OK, 0) != 0;
-    const char *first = is_missing ? INSTALL_NOTE : installing->binary;
-    const char *second = is_missing ? installing->binary : INSTALL_NOTE;
-    return (version >= 0 && renameat(version, first, old, first) == 0 &&
-            renameat(version, second, old, second) == 0 && fsync(bin) == 0) ||
-           disk_fault(installing->binary, fault);
+    struct stat about;
+    if (fstatat(old, path, &about, AT_SYMLINK_NOFOLLOW) != 0)
+        return renameat(version, path, old, path) == 0;
+    if (S_ISDIR(about.st_mode)) {
+        errno = EISDIR;
+        return false;
+    }
+    if (faccessat(version, path, F_OK, AT_SYMLINK_NOFOLLOW) != 0)
+        return renameat(old, path, version, path) == 0;
+    if (renameat2(version, path, old, path, RENAME_EXCHANGE) == 0)
+        return true;
+    (void)!linkat(old, path, version, SWAPPED, 0);
+    if (renameat(version, path, old, path) != 0)
+        return false;
+    (void)renameat(version, SWAPPED, version, path);
+    return true;
 }
 
-/* Installs into the version's existing folder. The operator's binary alone is a patch, which keeps
- * the libraries of the one before; a plan's is a different release. */
-static bool install_over_folder(struct installing *installing, bool is_alone, struct fault *fault)
+/* Exchanges the binary and its note with those of the old folder. Their order leaves no plan's binary
+ * that looks like the operator's, whenever the process is killed. */
+static bool exchange_binary(const struct installing *installing, bool is_undoing,
+                            struct fault *fault)
+{
+    int OPENED version = disk_folder_at(installing->draft, DRAFT_VERSION, fault);
+    int OPENED old = open_real_folder(installing->tree, installing->folder);
+    int OPENED bin = open_real_folder(old, "bin");
+    bool is_note_first = is_undoing ? faccessat(version, installing->binary, F_OK, 0) == 0
+                                    : faccessat(old, installing->binary, F_OK, 0) != 0;
+    const char *first = is_note_first ? INSTALL_NOTE : installing->binary;
+    const char *second = is_note_first ? installing->binary : INSTALL_NOTE;
+    if (!exchange_files(version, old, first))
+        return disk_fault(first, fault);
+    if (exchange_files(version, old, second)) {
+        (void)fsync(bin);
+        return true;
+    }
+    (void)disk_fault(second, fault);
+    (void)exchange_files(version, old, first);
+    return false;
+}
+
+/* Installs into the version's existing folder. Returns how, or FETCH_NOT_PLACED with a fault. */
+static enum fetch_way install_over_folder(struct installing *installing, bool is_alone,
+                                          struct fault *fault)
 {
     int OPENED old = open_real_folder(installing->tree, installing->folder);
-    if (old < 0)
-        return errno == ENOTDIR || errno == ELOOP ? fault_set(fault, "it is a link or a file")
-                                                  : disk_fault("it cannot be opened", fault);
+    if (old < 0) {
+        (void)(errno == ENOTDIR || errno == ELOOP ? fault_set(fault, "it is a link or a file")
+                                                  : disk_fault("it cannot be opened", fault));
+        return FETCH_NOT_PLACED;
+    }
     int OPENED bin = open_real_folder(old, "bin");
     installing->earlier = read_file_list(installing);
     installing->set_aside = json_object();
-    bool good =
-        is_alone && bin >= 0 && (installing->fetch->replace_existing || !installing->earlier)
-            ? replace_binary(installing, old, bin, fault)
-            : exchange_folders(installing, old, fault);
+    enum fetch_way way = bin >= 0 && replaces_only_binary(installing, is_alone) ? FETCH_BINARY_ALONE
+                                                                                : FETCH_EXCHANGED;
+    bool good = way == FETCH_BINARY_ALONE ? exchange_binary(installing, false, fault)
+                                          : exchange_folders(installing, old, fault);
     json_decref(installing->set_aside);
     free(installing->earlier);
-    return good;
+    return good ? way : FETCH_NOT_PLACED;
 }
 
-bool install_version(const struct fetch *fetch, int tree, int draft, const char *folder,
-                     struct fault *fault)
+static bool sync_tree(int tree, struct fault *fault)
 {
-    struct installing installing = {.fetch = fetch, .tree = tree, .draft = draft, .folder = folder};
-    bool is_alone;
-    snprintf(installing.binary, sizeof installing.binary, "bin/%s", fetch->tree->name);
-    if (!write_file_list(&installing, &is_alone, fault))
-        return false;
-    if (mkdirat(tree, "upgrades", 0755) != 0 && errno != EEXIST)
-        return disk_fault("upgrades", fault);
-    if (renameat(draft, DRAFT_VERSION, tree, folder) != 0) {
-        if (errno != ENOTEMPTY && errno != EEXIST && errno != ENOTDIR)
-            return disk_fault(folder, fault);
-        if (!install_over_folder(&installing, is_alone, fault))
-            return fault_within(fault, folder);
-    }
     int OPENED upgrades = openat(tree, "upgrades", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     return (upgrades >= 0 && fsync(upgrades) == 0 && fsync(tree) == 0) ||
            disk_fault("upgrades", fault);
+}
+
+bool install_version(struct fetch_draft *draft, struct fault *fault)
+{
+    struct installing installing = describe_installing(draft);
+    struct fault ignored;
+    if (mkdirat(draft->tree, "upgrades", 0755) != 0 && errno != EEXIST)
+        return disk_fault("upgrades", fault);
+    if (renameat(draft->fd, DRAFT_VERSION, draft->tree, draft->folder) == 0)
+        draft->way = FETCH_NEW_FOLDER;
+    else if (errno == ENOTEMPTY || errno == EEXIST || errno == ENOTDIR)
+        draft->way = install_over_folder(&installing, draft->is_alone, fault);
+    else
+        return disk_fault(draft->folder, fault);
+    if (draft->way == FETCH_NOT_PLACED)
+        return fault_within(fault, draft->folder);
+    if (sync_tree(draft->tree, fault))
+        return true;
+    (void)!install_undo(draft, &ignored);
+    return false;
+}
+
+bool install_undo(struct fetch_draft *draft, struct fault *fault)
+{
+    const struct installing installing = describe_installing(draft);
+    unsigned flags = draft->way == FETCH_EXCHANGED ? RENAME_EXCHANGE : 0;
+    assert(draft->way != FETCH_NOT_PLACED);
+    if (draft->way == FETCH_BINARY_ALONE)
+        return exchange_binary(&installing, true, fault);
+    if (renameat2(draft->tree, draft->folder, draft->fd, DRAFT_VERSION, flags) != 0)
+        return disk_fault(draft->folder, fault);
+    return sync_tree(draft->tree, fault);
 }

@@ -1,4 +1,4 @@
-/* Declares the parts of fetch_install_binary(). They work in a draft, a folder that nothing else
+/* Declares the parts of fetch.h. They work in a draft, a folder that nothing else
  * uses:
  *
  *     download.c --> DRAFT_DOWNLOAD -- unpack.c --> DRAFT_UNPACKED -- layout.c --+
@@ -13,12 +13,21 @@
 #include "node/binary/fetch.h"
 #include "node/binary/plan_info.h"
 
-#define DRAFT ".fetched.stagger" /* in HOME/cosmovisor, while it is being built */
 #define DRAFT_DOWNLOAD "download"
 #define DRAFT_UNPACKED "unpacked"
 #define DRAFT_BUILD "build"
 #define DRAFT_VERSION "version"
-#define DRAFT_TESTED "upgrades/new" /* version_env.h finds the libraries of such a folder */
+#define DRAFT_BUSY "another `stagger upgrade prepare` is running here"
+
+/* --- draft.c --- */
+
+/* Creates, opens and locks a new folder in draft->tree, and sets the draft's name, path and fd. */
+MUST_CHECK bool draft_create(struct fetch_draft *draft, struct fault *fault);
+
+void draft_remove_folder(int tree, const char *name);
+
+/* Removes the drafts that dead processes have left in the open tree. */
+void draft_remove_abandoned(int tree);
 
 /* --- download.c: a fault names the URL without user and password --- */
 
@@ -81,17 +90,18 @@ MUST_CHECK bool install_write_note(int draft, const char *path, const char *text
 /* Checks that the version's `folder` in the open tree is missing, or a real folder. */
 MUST_CHECK bool install_check_place(int tree, const char *folder, struct fault *fault);
 
-/* Makes DRAFT_TESTED of links to the files of DRAFT_VERSION, and to the other files of the version's
- * present `folder`, since the binary can need libraries that stay there. */
-MUST_CHECK bool install_link_for_test(const struct fetch *fetch, int draft, const char *folder,
-                                      struct fault *fault);
+/* Lists what has come with the binary of DRAFT_VERSION, and sets draft->binary for the try. That lies
+ * in a folder of links to the new files, and to those of the version's present folder that would stay. */
+MUST_CHECK bool install_stage(struct fetch_draft *draft, struct fault *fault);
 
 /* Returns the size of all files in the open draft. */
 uint64_t install_measure_draft(int draft);
 
-/* Makes DRAFT_VERSION the version's `folder` in the open tree. What it replaces is left in the
- * draft. */
-MUST_CHECK bool install_version(const struct fetch *fetch, int tree, int draft, const char *folder,
-                                struct fault *fault);
+/* Makes DRAFT_VERSION the version's folder, and sets draft->way. What it replaces is left in the draft.
+ * After a fault the tree is as it was. */
+MUST_CHECK bool install_version(struct fetch_draft *draft, struct fault *fault);
+
+/* Undoes install_version(). */
+MUST_CHECK bool install_undo(struct fetch_draft *draft, struct fault *fault);
 
 #endif

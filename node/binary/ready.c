@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "node/base/argv.h"
+#include "node/base/disk.h"
 #include "node/base/quote.h"
 #include "node/driver/binary_command.h"
 #include "node/base/errand.h"
@@ -20,8 +21,9 @@
 #include "proto/base/stranger.h"
 
 #define VERSION_MS 20000
-#define SLOW_VERSION_MS 120000              /* for each further try, after one has timed out */
-#define DIGEST_MS 600000                    /* a disk may be slow */
+#define SLOW_VERSION_MS 120000 /* for each further try, after one has timed out */
+#define SLOW_PAUSE_MS 60000    /* before such a try in the sandbox, which gets no more time */
+#define DIGEST_MS 600000       /* a disk may be slow */
 #define FETCH_MS (INT64_C(7) * 3600 * 1000) /* longer than a download may take */
 #define AGAIN_FIRST_MS 60000                /* after a download that failed */
 #define AGAIN_MAX_MS 3600000
@@ -44,6 +46,8 @@ struct ready {
     struct stat tested_file; /* the file to which the state refers */
     bool lacks_preupgrade;
     bool is_slow; /* its command `version` has timed out, as on a busy host, and is repeated */
+    int64_t repeat_at_ms;
+    uint64_t seen_file;                   /* the fingerprint of `path` when the child began */
     bool is_confirmed, is_confined;       /* the plan is confirmed; the latest test was sandboxed */
     char untried_reason[ERRAND_LINE_MAX]; /* why that proves nothing, or "" */
     bool wanted;                          /* an image or command did not run: download it */
@@ -82,6 +86,8 @@ static void on_output_line(void *owner, const char *text)
     ready->lacks_preupgrade |= strcmp(text, READY_NO_PREUPGRADE) == 0;
     if (ready->is_confined && strncmp(text, READY_RUNS ": ", sizeof READY_RUNS + 1) == 0)
         snprintf(ready->version, sizeof ready->version, "%.99s", text + sizeof READY_RUNS + 1);
+    else if (strncmp(text, READY_TIMED_OUT, strlen(READY_TIMED_OUT)) == 0)
+        ready->is_slow |= ready->is_confined;
     else if (strncmp(text, READY_NOT_TRIED, strlen(READY_NOT_TRIED)) == 0)
         snprintf(ready->untried_reason, sizeof ready->untried_reason, "%s",
                  text + strlen(READY_NOT_TRIED));
@@ -108,6 +114,7 @@ static bool start_child(struct ready *ready, char *const *argv, bool as_agent, i
         .line = on_output_line,
         .done = done};
     ready->line[0] = ready->untried_reason[0] = '\0';
+    ready->seen_file = disk_fingerprint_file(ready->path);
     ready->errand = errand_run(&config, fault);
     version_env_clear(&variables);
     return ready->errand != NULL;
@@ -117,7 +124,8 @@ static bool start_child(struct ready *ready, char *const *argv, bool as_agent, i
 
 /* Writes the command `stagger upgrade prepare`, to fetch `source` or, with NULL, to check the binary
  * that is there. It runs the agent's own executable, even if another has been installed in its
- * place, and gets every setting that it needs, since it does not read the agent's file. */
+ * place, and gets every setting that it needs, since it does not read the agent's file. A download
+ * that fails its try is placed and shown as unfit, since the next one would be the same. */
 static void build_prepare_command(const struct ready *ready, const struct fetch_source *source,
                                   struct argv *words)
 {
@@ -145,6 +153,8 @@ static void build_prepare_command(const struct ready *ready, const struct fetch_
     for (size_t i = 0; i < sizeof options / sizeof *options; i++)
         if (options[i].value)
             argv_add(words, "--%s=%s", options[i].name, options[i].value);
+    if (source)
+        argv_add(words, "--force");
 }
 
 static bool start_prepare_command(struct ready *ready, const struct fetch_source *source,
@@ -183,6 +193,17 @@ static void report_untried(struct ready *ready, const char *why)
         ready->path, shell_write_line(&accept, line), why);
 }
 
+/* Sets the state to untried after a try that has timed out, and when it is repeated. `how` says what has
+ * become of the command `version`. */
+static void report_slow(struct ready *ready, const char *how)
+{
+    ready->repeat_at_ms = ready->is_confined ? zclock_mono() + SLOW_PAUSE_MS : 0;
+    set_state(
+        ready, READY_UNTRIED,
+        "%.200s is in place, but its command version %s, as on a busy host; it is tried again",
+        ready->path, how);
+}
+
 /* Sets the state to ready, untried or unfit from the output of the child that has checked and
  * hashed the binary. */
 static void on_digest_computed(void *owner, bool ok, const char *text)
@@ -192,7 +213,9 @@ static void on_digest_computed(void *owner, bool ok, const char *text)
     ready->errand = NULL;
     quote_shorten_program_paths(ready->line, ready->path);
     quote_shorten_program_paths(ready->untried_reason, ready->path);
-    if (ok && *ready->untried_reason && ready->is_confined)
+    if (ok && ready->is_slow)
+        report_slow(ready, "took too long in the sandbox");
+    else if (ok && *ready->untried_reason && ready->is_confined)
         report_untried(ready, ready->untried_reason);
     else if (ok && strncmp(ready->line, "sha256 ", strlen("sha256 ")) == 0 &&
              hex_decode(digits, strlen(digits), ready->digest, HASH_SIZE))
@@ -227,10 +250,7 @@ static void on_version_command_ended(void *owner, bool ok, const char *text)
     if (proves_nothing)
         report_untried(ready, fault.text);
     else if (ready->is_slow)
-        set_state(
-            ready, READY_UNTRIED,
-            "%.200s is in place, but its command version %s, as on a busy host; it is tried again",
-            ready->path, text);
+        report_slow(ready, text);
     else if (!ok)
         set_state(ready, READY_UNFIT, "%.200s does not run here: its command version %s%s%s",
                   ready->path, text, *ready->line ? "; it says: " : "", ready->line);
@@ -257,7 +277,7 @@ static void test_binary_if_changed(struct ready *ready)
     if (stat(ready->path, &now) != 0)
         return;
     bool is_repeated = is_same_file(&now, &ready->tested_file);
-    if (is_repeated && !ready->is_slow)
+    if (is_repeated && (!ready->is_slow || zclock_mono() < ready->repeat_at_ms))
         return;
     int64_t timeout_ms = is_repeated ? SLOW_VERSION_MS : VERSION_MS;
     ready->is_slow = false;
@@ -486,6 +506,14 @@ static void stop_child(struct ready *ready)
     errand_cancel(&ready->errand);
 }
 
+/* Returns whether the operator has put a file in place since the child began. */
+static bool is_child_overtaken(const struct ready *ready)
+{
+    return ready->errand && !ready->config.driver_command &&
+           disk_fingerprint_file(ready->path) != ready->seen_file &&
+           fetch_is_from_operator(ready->config.tree, ready->name);
+}
+
 void ready_poll_binary(struct ready *ready, const char *name, const struct fetch_source *source,
                        bool is_confirmed)
 {
@@ -493,7 +521,7 @@ void ready_poll_binary(struct ready *ready, const char *name, const struct fetch
     bool tries_again =
         is_confirmed && ready->is_confined && !ready->errand && ready->state != READY_OK;
     ready->is_confirmed = is_confirmed;
-    if (strcmp(name, ready->name) != 0 || tries_again) {
+    if (strcmp(name, ready->name) != 0 || tries_again || is_child_overtaken(ready)) {
         stop_child(ready);
         ready->is_confined = false;
         snprintf(ready->name, sizeof ready->name, "%s", name);

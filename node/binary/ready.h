@@ -11,8 +11,9 @@
  * If the plan points to a list that can change, that is read again, more often as the upgrade comes
  * nearer. A binary that it has withdrawn is ABSENT again.
  *
- * A file that changes is tested again. A binary that is not a file in the tree, such as an image,
- * is tested periodically instead. Nothing here stops or starts a node.
+ * A try that has timed out is repeated, and a file that changes is tested again. A file of the
+ * operator's ends a download at once. A binary that is not a file in the tree, such as an
+ * image, is tested periodically instead. Nothing here stops or starts a node.
  */
 #ifndef STAGGER_NODE_BINARY_READY_H
 #define STAGGER_NODE_BINARY_READY_H
@@ -26,6 +27,7 @@
 #define READY_NO_PREUPGRADE "it has no command pre-upgrade"
 #define READY_RUNS "it runs here"
 #define READY_NOT_TRIED "it is not tried yet: "
+#define READY_TIMED_OUT "warning: " READY_NOT_TRIED "the host might be busy; "
 
 #define READY_TEXT_MAX (2 * FAULT_MAX) /* what is missing, and why it cannot be downloaded */
 

@@ -123,7 +123,7 @@ static void check_upgrade(struct host_check *check, const json_t *status)
 {
     const json_t *upgrade = json_object_get(status, "upgrade");
     const char *text = in_text(upgrade, "text");
-    if (*in_text(upgrade, "needs") || in_bool(upgrade, "asks"))
+    if (*in_text(upgrade, "needs") || *in_text(upgrade, "warning") || in_bool(upgrade, "asks"))
         add_finding(check, TOPIC_UPGRADE, RESULT_WARNING, "%s", text);
     else if (strcmp(in_text(upgrade, "program"), "ready") == 0)
         add_finding(check, TOPIC_UPGRADE, RESULT_OK, "%s", text);

@@ -264,6 +264,8 @@ static enum command_status hear_all(const struct control_talk *talk, int descrip
     json_t *object;
     for (bool taken = false;; taken = true) {
         enum control_heard heard = hear_next(talk, descriptor, until_ms, &object, &fault);
+        if (!taken && talk->taken && (heard != CONTROL_HEARD || in_bool(object, "ok")))
+            talk->taken();
         if (heard == CONTROL_TIMEOUT) {
             stderr_say(talk->command, "not within --timeout, but the request is still active");
             return COMMAND_FAILED;

@@ -25,6 +25,7 @@ struct control_talk {
     void *owner;
     void (*more)(void *owner, const json_t *object); /* news, unless json */
     void (*answer)(void *owner, const json_t *object);
+    void (*taken)(void); /* the agent has accepted the request, or might have; can be NULL */
 };
 
 /* Takes the request. A refusal is told on standard error, with json on standard output too. Nothing is asked of the agent

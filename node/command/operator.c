@@ -68,7 +68,7 @@ static const struct command_option options[] = {
      "systemd.reinit still runs",
      offsetof(struct wishes, to), take_target, .only = REBOOT},
     {"file", "FILE",
-     "the binary for --to, an archive with it, or its URL; it is put in place and tried first",
+     "the binary for --to, an archive with it, or its URL; it is tried first, and stays in place only if the request is accepted",
      offsetof(struct wishes, file), take_filled, .only = REBOOT},
     {"checksum", "SUM", "the checksum that --file must have, as sha256:HEX or a line of sha256sum",
      offsetof(struct wishes, checksum), checksum_take_option, .only = REBOOT},
@@ -113,7 +113,7 @@ static const struct command_option options[] = {
      "over; only if the other node is stopped for good",
      offsetof(struct wishes, force), .only = UNPAUSE},
     {"force", NULL,
-     "install a version that seems to belong to the other side of an upgrade, or to change nothing",
+     "install a version that seems to belong to the other side of an upgrade, or to change nothing, or a --file that fails its try",
      offsetof(struct wishes, force), .only = REBOOT},
     {"for", "WHAT",
      "out: its turn has come, and the node can be down; back: the turn is over, and the "
@@ -395,6 +395,20 @@ static int announce_rollback(struct command_call *call)
     return status;
 }
 
+static void keep_file(void)
+{
+    (void)patch_settle(true);
+}
+
+/* Puts the staged file in place, unless the request would be refused by now. Returns the exit status. */
+static int place_file(const struct command_call *call)
+{
+    json_t *answer = NULL;
+    int status = ask_for_dry_run(call, &answer);
+    json_decref(answer);
+    return status == COMMAND_DONE ? patch_place() : status;
+}
+
 static int say(struct command_call *call)
 {
     const struct wishes *wishes = call->wishes;
@@ -418,20 +432,26 @@ static int say(struct command_call *call)
         .owner = &teller,
         .more = tell_more,
         .answer = tell_answer,
+        .taken = keep_file,
     };
     if (wrong)
         return command_fail(call, COMMAND_USAGE, "%s", wrong);
     if (wishes->dry_run)
         return print_dry_run(call);
     int announced = command->bit == ROLLBACK ? announce_rollback(call) : COMMAND_DONE;
-    if (announced != COMMAND_DONE)
+    if (wishes->file)
+        announced = place_file(call);
+    if (announced != COMMAND_DONE) {
+        (void)patch_settle(false);
         return announced;
+    }
     if (turn && wishes->wait)
         (void)sigaction(SIGINT, &told, NULL);
     if (boots)
         await_packages();
     teller.told = json_object();
     enum command_status status = control_talk(&talk, request_of(command->name, wishes));
+    (void)patch_settle(false);
     json_decref(teller.told);
     if (boots && status == COMMAND_DONE)
         await_packages();
@@ -446,16 +466,16 @@ static int check_patch(struct command_call *call)
     return status;
 }
 
-static int place_patch(struct command_call *call)
+static int stage_patch(struct command_call *call)
 {
     const struct wishes *wishes = call->wishes;
     if (wishes->json)
         (void)dup2(STDERR_FILENO, STDOUT_FILENO);
-    return patch_prepare_file(
-        call, &(struct patch_file){wishes->to, wishes->file, wishes->checksum, wishes->dry_run});
+    return patch_prepare_file(call, &(struct patch_file){wishes->to, wishes->file, wishes->checksum,
+                                                         wishes->dry_run, wishes->force});
 }
 
-/* Puts the binary of --file in place, unless the request would be refused anyway. A dry run takes the same way. */
+/* Stages and tries the binary of --file, unless the request would be refused anyway. A dry run takes the same way. */
 static int prepare_file(struct command_call *call)
 {
     const struct wishes *wishes = call->wishes;
@@ -472,7 +492,7 @@ static int prepare_file(struct command_call *call)
     if (!patch_check_file(wishes->file, &call->fault))
         return COMMAND_FAILED;
     int status = patch_run_in_child(call, check_patch);
-    return status == COMMAND_DONE ? patch_run_in_child(call, place_patch) : status;
+    return status == COMMAND_DONE ? patch_stage(call, stage_patch) : status;
 }
 
 static const struct command_input input = {.options = options,

@@ -1,38 +1,136 @@
-/* Runs the first half of `stagger reboot --to NAME --file FILE` (patch.h). */
+/* Places a file in a child process, in step with a request to the agent (patch.h). */
 #include "node/command/patch.h"
 
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#define GO 'y'
+#define UNDO 'n'
+
+static pid_t placer;                      /* the child of patch_stage(); 0: there is none */
+static int to_child = -1, to_parent = -1; /* the ends of the socket between the two */
+
+/* Forks a child that does the work and exits with its status. Returns its pid, or -1 with errno. */
+static pid_t start_child(struct command_call *call, int (*work)(struct command_call *call),
+                         const int ends[2])
+{
+    (void)fflush(NULL);
+    pid_t parent = getpid(), child = fork();
+    if (child != 0)
+        return child;
+    /* The child ends with the command, or it would go on downloading and installing. */
+    (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
+    if (getppid() != parent)
+        _exit(COMMAND_FAILED);
+    if (ends) {
+        close(ends[0]);
+        to_parent = ends[1];
+    }
+    int status = work(call);
+    if (status != COMMAND_DONE && *call->fault.text)
+        stderr_say(call->command->name, "%s", call->fault.text);
+    (void)fflush(NULL);
+    _exit(status);
+}
+
+static int wait_for_child(pid_t child)
+{
+    int status;
+    return waitpid(child, &status, 0) == child && WIFEXITED(status) ? WEXITSTATUS(status)
+                                                                    : COMMAND_FAILED;
+}
+
+static int refuse_without_child(struct command_call *call)
+{
+    return command_fail(call, COMMAND_FAILED, "the file cannot be installed: %s", strerror(errno));
+}
+
 int patch_run_in_child(struct command_call *call, int (*work)(struct command_call *call))
 {
-    int status = 0;
-    (void)fflush(stdout);
-    pid_t parent = getpid(), child = fork();
-    if (child == 0) {
-        /* The child ends with the command, or it would go on downloading and installing. */
-        (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
-        if (getppid() != parent)
-            _exit(COMMAND_FAILED);
-        status = work(call);
-        if (status != COMMAND_DONE && *call->fault.text)
-            stderr_say(call->command->name, "%s", call->fault.text);
-        (void)fflush(stdout);
-        _exit(status);
-    }
-    if (child < 0 || waitpid(child, &status, 0) != child)
-        return command_fail(call, COMMAND_FAILED, "the file cannot be installed: %s",
-                            strerror(errno));
-    return WIFEXITED(status) ? WEXITSTATUS(status) : COMMAND_FAILED;
+    pid_t child = start_child(call, work, NULL);
+    return child < 0 ? refuse_without_child(call) : wait_for_child(child);
 }
+
+/* --- the command's side --- */
+
+/* Sends a byte and waits for one. Returns that, or 0 if the other process has ended. */
+static char exchange_byte(int socket, char byte)
+{
+    (void)fflush(NULL);
+    if (byte)
+        (void)!send(socket, &byte, 1, MSG_NOSIGNAL);
+    ssize_t size;
+    while ((size = read(socket, &byte, 1)) < 0 && errno == EINTR)
+        continue;
+    return size == 1 ? byte : 0;
+}
+
+/* Sends an order, unless it is 0, and waits until the child needs the next one or has ended. Returns
+ * the exit status. */
+static int advance_child(char order)
+{
+    if (placer == 0 || exchange_byte(to_child, order))
+        return COMMAND_DONE;
+    close(to_child);
+    int status = wait_for_child(placer);
+    placer = 0;
+    return status;
+}
+
+int patch_stage(struct command_call *call, int (*work)(struct command_call *call))
+{
+    int ends[2];
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+        return refuse_without_child(call);
+    pid_t child = start_child(call, work, ends);
+    close(ends[1]);
+    if (child < 0) {
+        close(ends[0]);
+        return refuse_without_child(call);
+    }
+    placer = child;
+    to_child = ends[0];
+    return advance_child(0);
+}
+
+int patch_place(void)
+{
+    return advance_child(GO);
+}
+
+int patch_settle(bool keeps)
+{
+    return advance_child(keeps ? GO : UNDO);
+}
+
+/* --- the child's side --- */
+
+/* From here the child outlives the command and Ctrl-C, so that it leaves no draft. */
+bool patch_await_placing(void)
+{
+    if (to_parent < 0)
+        return true;
+    (void)prctl(PR_SET_PDEATHSIG, 0);
+    (void)signal(SIGINT, SIG_IGN);
+    (void)signal(SIGPIPE, SIG_IGN);
+    return exchange_byte(to_parent, GO) == GO;
+}
+
+bool patch_await_acceptance(void)
+{
+    return to_parent < 0 || exchange_byte(to_parent, GO) != UNDO;
+}
+
+/* --- `stagger reboot --file` --- */
 
 int patch_prepare_file(const struct command_call *call, const struct patch_file *patch)
 {
-    const char *words[11] = {"prepare", "--name", patch->name, "--file", patch->file};
+    const char *words[12] = {"prepare", "--name", patch->name, "--file", patch->file};
     int count = 5;
     if (call->config) {
         words[count++] = "--config";
@@ -42,6 +140,8 @@ int patch_prepare_file(const struct command_call *call, const struct patch_file 
         words[count++] = "--checksum";
         words[count++] = patch->checksum;
     }
+    if (patch->force)
+        words[count++] = "--force";
     if (patch->dry_run)
         words[count++] = "--dry-run";
     return command_do(&patch_placing, count, (char **)words);

@@ -1,5 +1,15 @@
-/* The first half of `stagger reboot --to NAME --file FILE`, which is the work of `stagger upgrade
- * prepare`. */
+/* Places a file together with a request to the agent, for `stagger reboot --file` and `stagger upgrade
+ * prepare --height`. A child does the work on the files, because it gives up root for good, which the
+ * agent's socket can need.
+ *
+ *     the command                          its child
+ *     patch_stage() ---------------------> stages and tries the file, and waits in patch_await_placing()
+ *     asks whether it would be refused
+ *     patch_place() ---------------------> renames it, and waits in patch_await_acceptance()
+ *     sends the request
+ *     patch_settle() --------------------> leaves it there, or takes it back
+ *
+ * A process has one such child at most. */
 #ifndef STAGGER_NODE_COMMAND_PATCH_H
 #define STAGGER_NODE_COMMAND_PATCH_H
 
@@ -8,7 +18,7 @@
 struct patch_file {
     const char *name, *file;
     const char *checksum; /* NULL: not given */
-    bool dry_run;
+    bool dry_run, force;
 };
 
 /* `stagger upgrade prepare` under the name of `reboot`. Its dry run only checks, and prints no steps. */
@@ -20,6 +30,23 @@ int patch_prepare_file(const struct command_call *call, const struct patch_file 
 /* Runs work that gives up root for good, which the agent's socket can need afterwards. Returns its
  * exit status. */
 int patch_run_in_child(struct command_call *call, int (*work)(struct command_call *call));
+
+/* Starts `work` in the child, and waits until it has staged its file or has ended. Returns the exit
+ * status. */
+int patch_stage(struct command_call *call, int (*work)(struct command_call *call));
+
+/* Has the child place its file, if it has staged one. Returns the exit status. */
+int patch_place(void);
+
+/* Has the child keep what it has placed, or undo all, and waits for its end. Returns its exit status,
+ * or COMMAND_DONE if it has ended before. */
+int patch_settle(bool keeps);
+
+/* Both return whether the work is to continue; at once, if this process is no such child. If the command
+ * has died, a file that is not placed is dropped. One that is placed stays, as its request might have
+ * been accepted. */
+bool patch_await_placing(void);
+bool patch_await_acceptance(void);
 
 /* Checks that the value of --file is a URL or can be read. */
 MUST_CHECK bool patch_check_file(const char *file, struct fault *fault);

@@ -1,6 +1,8 @@
 /* The state that the files of `stagger upgrade prepare` share:
  *
- *     upgrade_prepare.c   the options, which version is wanted, and putting it in place
+ *     upgrade_prepare.c   the options, which version is wanted, and the dry run
+ *     prepare_image.c     pulls or builds an image, and tags it
+ *     prepare_place.c     stages a binary, has it tried, and renames it into place
  *     prepare_test.c      runs the binary's command `version`
  */
 #ifndef STAGGER_NODE_COMMAND_PREPARE_H
@@ -12,30 +14,58 @@
 #include "node/genesis/program.h"
 
 #define PREPARE_IMAGE_MAX 256
+#define PREPARE_NOT_BUILT                                                                          \
+    "whether the sources can be fetched and built: a dry run runs neither git nor the build"
 
 struct prepare_wishes {
     const char *name, *file, *image, *checksum, *info, *url, *version; /* NULL: not given */
-    bool recheck, dry_run;
+    bool recheck, dry_run, force;
     uint64_t height; /* 0: not given */
     bool stays_down;
     struct query_plan plan;
     char latest[128]; /* the name of the last upgrade that the chain has applied */
     struct resource resource;
     char path[COSMOVISOR_PATH_MAX];
-    char home[2048];  /* of the node */
-    bool is_confined; /* the operator has not accepted the binary */
-    const char *from; /* the image that the plan or the operator specifies */
+    bool is_for_container; /* the binary goes into the folders of a cosmovisor inside it */
+    const char *from;      /* the image that the plan or the operator specifies */
     char docker[PROGRAM_PATH_MAX], host[PROGRAM_PATH_MAX], tag[PREPARE_IMAGE_MAX];
     struct fetch sources; /* the image's sources; url NULL: it is not built */
-    const char *draft;    /* the binary that would replace the one at `path` */
     struct fetch *binary; /* what is put in place, unless that is an image */
 };
 
-/* Tests the operator's binary at `path` before it replaces one, as fetch.test. `owner` is the call.
- * It prints the binary's failure itself. */
-bool prepare_test_replacement(void *owner, const char *path, struct fault *fault);
+void prepare_print_progress(const char *line);
 
-/* Tests the installed binary, and prints its path and SHA-256. Returns the exit status. */
-int prepare_test_and_report(struct command_call *call);
+/* Pulls or builds the container image of upgrade `name`, and tags it. Returns the exit status. */
+int prepare_place_image(struct command_call *call, const char *name);
+
+/* Adds the command that takes the operator's own file to the fault of a download, and returns the
+ * exit status. */
+int prepare_advise_own_file(struct command_call *call, const char *name);
+
+/* Stages, tries and places the call's binary, and prints its path and SHA-256. A dry run only
+ * stages it. Returns the exit status. */
+int prepare_place_binary(struct command_call *call);
+
+/* From PREPARE_FAILS, only --force places the binary. */
+enum prepare_outcome {
+    PREPARE_RUNS,
+    PREPARE_NOT_TRIED, /* there is no sandbox, or that can have caused its failure */
+    PREPARE_TIMED_OUT, /* as on a busy host, which does not show that it is broken */
+    PREPARE_FAILS,
+    PREPARE_CANNOT_TRY, /* the fault is the host's */
+};
+
+struct prepare_try {
+    enum prepare_outcome outcome;
+    struct fault said; /* the version that it has printed, or else why it has not */
+    bool lacks_preupgrade;
+    uint8_t digest[HASH_SIZE];
+};
+
+/* Runs `BINARY version`: in a sandbox that hides the node's home `hidden_home`, unless that is NULL. */
+struct prepare_try prepare_try_binary(const char *path, const char *hidden_home);
+
+/* Prints the lines that the agent reads (ready.h). */
+void prepare_print_try(const struct prepare_try *result);
 
 #endif

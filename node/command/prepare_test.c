@@ -1,7 +1,13 @@
-/* Tests the binary of `stagger upgrade prepare` with its command `version` (prepare.h). */
+/* Tries the binary of `stagger upgrade prepare` with its command `version` (prepare.h). */
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* MAP_ANONYMOUS */
+#endif
+
+#include <assert.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -17,19 +23,19 @@
 #define VERSION_MS 20000
 #define LOG_PATH_MAX (SCRATCH_MAX + 16)
 
+/* A try in a worker process. */
+struct attempt {
+    const char *path;
+    const char *hidden_home;    /* NULL: the binary needs no sandbox */
+    struct prepare_try *result; /* in memory that is shared with the caller */
+};
+
 /* Returns whether a binary that has failed in the sandbox would fail outside it too: it is for a
  * different processor, or needs a newer C library. */
 static bool is_failure_certain(int status, const char *words)
 {
     return (status > 0 && WIFSIGNALED(status) && WTERMSIG(status) == SIGILL) ||
            (strstr(words, "version `GLIBC_") && strstr(words, "not found"));
-}
-
-/* Prints why the binary could not be tested, and returns COMMAND_DONE: that is no failure. */
-static int report_not_tried(const char *how, const char *why)
-{
-    printf(READY_NOT_TRIED "%s%s\n", how, why);
-    return COMMAND_DONE;
 }
 
 /* Runs `BINARY version` with its output in the file `log` of the temporary folder. Returns whether it
@@ -48,78 +54,86 @@ static bool run_version_command(const char *path, const char *folder, char log[L
            program_run_for_status(argv, home, log, VERSION_MS, status, fault);
 }
 
-/* Fails if the binary does. One that only takes too long, as on a busy host, has not shown that it is
- * broken. */
-static int test_draft(struct command_call *call, const char *folder)
+/* Records a run that has not succeeded. In a sandbox it has failed only if the sandbox cannot be the
+ * cause. The text leaves out the binary's path, which can be that of a draft. */
+static void record_failure(const struct attempt *attempt, int status, const char *why)
 {
-    const struct prepare_wishes *args = call->wishes;
-    char log[LOG_PATH_MAX];
-    struct fault fault;
-    int status;
-    if (run_version_command(args->draft, folder, log, &status, &fault) ||
-        status == PROGRAM_TIMED_OUT)
-        return COMMAND_DONE;
-    const char *words = strstr(fault.text, " version failed");
-    return command_fail(call, COMMAND_FAILED, "it does not run here, so nothing was replaced: %s%s",
-                        words ? "its command" : "", words ? words : fault.text);
+    struct prepare_try *result = attempt->result;
+    const char *words = strstr(why, " version ");
+    if (status == PROGRAM_TIMED_OUT)
+        result->outcome = PREPARE_TIMED_OUT;
+    else if (attempt->hidden_home && !is_failure_certain(status, why))
+        result->outcome = PREPARE_NOT_TRIED;
+    else
+        result->outcome = PREPARE_FAILS;
+    bool names_sandbox = attempt->hidden_home && result->outcome != PREPARE_FAILS;
+    (void)fault_set(&result->said, "%s%s%s", names_sandbox ? "in the sandbox, " : "",
+                    words ? "its command" : "", words ? words : why);
+    char *colon = strrchr(result->said.text, ':');
+    if (colon && strcmp(colon, ": ") == 0) /* the binary has printed nothing */
+        *colon = '\0';
+    if (attempt->hidden_home)
+        stranger_disarm_text(result->said.text);
 }
 
-bool prepare_test_replacement(void *owner, const char *path, struct fault *fault)
+static int try_in_folder(void *owner, const char *folder)
 {
-    struct command_call *call = owner;
-    ((struct prepare_wishes *)call->wishes)->draft = path;
-    *fault->text = '\0';
-    return command_scratch(call, test_draft, COMMAND_FAILED) == COMMAND_DONE;
-}
-
-/* Runs `BINARY version` in the temporary folder and prints the result. A binary that the operator
- * has not approved runs in a sandbox, where a failure counts only if the sandbox cannot be its
- * cause. Returns the exit status. */
-static int test_binary(struct command_call *call, const char *folder)
-{
-    const struct prepare_wishes *args = call->wishes;
+    const struct attempt *attempt = owner;
+    struct prepare_try *result = attempt->result;
     char log[LOG_PATH_MAX], line[200];
     struct fault fault;
-    if (args->is_confined && !program_can_be_confined(args->path, args->home, false, &fault))
-        return report_not_tried("", fault.text);
-    if (args->is_confined)
-        program_confine_binary(args->path);
     int status;
-    bool runs = run_version_command(args->path, folder, log, &status, &fault);
-    bool is_certain = !runs && is_failure_certain(status, fault.text);
-    if (!runs && args->is_confined)
-        stranger_disarm_text(fault.text);
-    if (!runs && args->is_confined && !is_certain)
-        return report_not_tried("in the sandbox, ", fault.text);
-    if (!runs && status == PROGRAM_TIMED_OUT)
-        return report_not_tried("the host might be busy, and the agent tries it again; ",
-                                fault.text);
-    if (!runs)
-        return command_fail(call, COMMAND_FAILED, "it is in place, but does not run here: %s",
-                            fault.text);
+    result->outcome = PREPARE_NOT_TRIED;
+    if (attempt->hidden_home &&
+        !program_can_be_confined(attempt->path, attempt->hidden_home, false, &result->said))
+        return COMMAND_DONE;
+    if (attempt->hidden_home)
+        program_confine_binary(attempt->path);
+    if (!run_version_command(attempt->path, folder, log, &status, &fault)) {
+        record_failure(attempt, status, fault.text);
+        return COMMAND_DONE;
+    }
+    result->outcome = PREPARE_RUNS;
     disk_read_first_line(log, line, sizeof line);
-    (void)fault_set(&fault, "%s", line); /* removes characters that are unsafe for a terminal */
-    stranger_disarm_text(fault.text);
-    printf(READY_RUNS "%s%s\n", *line ? ": " : "", fault.text);
+    (void)fault_set(&result->said, "%s", line); /* removes what is unsafe for a terminal */
+    stranger_disarm_text(result->said.text);
     return COMMAND_DONE;
 }
 
-int prepare_test_and_report(struct command_call *call)
+struct prepare_try prepare_try_binary(const char *path, const char *hidden_home)
 {
-    const char *path = ((const struct prepare_wishes *)call->wishes)->path;
-    uint8_t digest[HASH_SIZE];
-    char text[HEX_TEXT(HASH_SIZE)];
-    printf("%s is in place\n", path);
-    int status = command_scratch(call, test_binary, COMMAND_FAILED);
+    struct prepare_try *shared =
+        mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    struct attempt attempt = {path, hidden_home, shared};
+    struct prepare_try result = {.outcome = PREPARE_CANNOT_TRY, .said = {"it cannot be tried"}};
+    int status;
+    assert(shared != MAP_FAILED);
+    if (scratch_run_worker(try_in_folder, &attempt, &status, &result.said) &&
+        status == COMMAND_DONE)
+        result = *shared;
+    (void)munmap(shared, sizeof *shared);
+    result.lacks_preupgrade = binary_lacks_command(path, "pre-upgrade");
     int OPENED fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 || !file_hash(fd, digest, &call->fault)) {
-        (void)(fd < 0 ? disk_fault(path, &call->fault) : fault_within(&call->fault, path));
-        return COMMAND_FAILED;
-    }
-    hex_encode(digest, HASH_SIZE, text);
-    if (binary_lacks_command(path, "pre-upgrade"))
+    if (fd < 0 ? !disk_fault(path, &result.said) : !file_hash(fd, result.digest, &result.said))
+        result.outcome = PREPARE_CANNOT_TRY;
+    return result;
+}
+
+void prepare_print_try(const struct prepare_try *result)
+{
+    const char *said = result->said.text;
+    char digest[HEX_TEXT(HASH_SIZE)];
+    if (result->outcome == PREPARE_RUNS)
+        printf(READY_RUNS "%s%s\n", *said ? ": " : "", said);
+    else if (result->outcome == PREPARE_NOT_TRIED)
+        printf(READY_NOT_TRIED "%s\n", said);
+    else if (result->outcome == PREPARE_TIMED_OUT)
+        printf(READY_TIMED_OUT "%s\n", said);
+    else
+        printf("warning: it has failed its try, and is in place because of --force: %s\n", said);
+    if (result->lacks_preupgrade)
         puts(READY_NO_PREUPGRADE);
-    if (status == COMMAND_DONE)
-        printf("sha256 %s\n", text);
-    return status;
+    hex_encode(result->digest, HASH_SIZE, digest);
+    if (result->outcome != PREPARE_CANNOT_TRY)
+        printf("sha256 %s\n", digest);
 }

@@ -17,8 +17,7 @@ struct upgrade_agreement {
     const char *name; /* NULL: not given */
     uint64_t height;
     bool stays_down;
-    int (*install)(struct command_call *call); /* puts the version in place; NULL: none is given */
-    bool needs_root;                           /* for that */
+    int (*install)(struct command_call *call); /* for patch_stage(); NULL: no version is given */
 };
 
 /* Has the plan checked, the version installed and the plan recorded. Returns the exit status. */

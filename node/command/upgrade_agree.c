@@ -1,20 +1,19 @@
 /* `stagger upgrade prepare --height`: records an upgrade at a height that the validators have agreed
  * on (node/upgrade/agreed.h).
  *
- *     would the agent take the plan? --> put the version in place --> the agent takes the plan
+ *     would the agent take the plan? --> stage and try the version --> place it --> the agent takes the plan
  *
- * So a plan that is refused installs nothing, and a version that cannot be installed arms nothing. */
+ * So a version that cannot be installed arms nothing. If the plan is refused after all, the version is
+ * taken back (patch.h). */
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include "node/base/disk.h"
 #include "node/base/file.h"
-#include "node/base/rights.h"
 #include "node/chain/session.h"
 #include "node/command/control.h"
+#include "node/command/patch.h"
 #include "node/command/upgrade.h"
 #include "node/home/places.h"
 #include "node/notify/message.h"
@@ -46,8 +45,10 @@ static json_t *send_plan(struct command_call *call, const struct upgrade_agreeme
                                     "stays_down", wish->stays_down, "check", only_checks),
                           &call->fault);
     *is_absent = descriptor < 0 && (errno == ENOENT || errno == ECONNREFUSED);
-    if (descriptor >= 0)
-        (void)!control_read(descriptor, CONTROL_ANSWER_MS, &answer, &call->fault);
+    if (descriptor >= 0 &&
+        control_read(descriptor, CONTROL_ANSWER_MS, &answer, &call->fault) != CONTROL_HEARD &&
+        !only_checks)
+        (void)patch_settle(true); /* the agent might have taken the plan */
     return answer;
 }
 
@@ -173,25 +174,6 @@ static int record_without_agent(struct command_call *call, const struct upgrade_
 
 /* --- the command --- */
 
-/* Runs `install` without the right to become root again, which only talking to the agent needs. */
-static int install_without_root(struct command_call *call,
-                                int (*install)(struct command_call *call))
-{
-    int status = 0;
-    (void)fflush(NULL);
-    pid_t child = fork();
-    if (child == 0) {
-        status = rights_drop(rights_find_present(), &call->fault) ? install(call) : COMMAND_FAILED;
-        if (status != COMMAND_DONE && *call->fault.text)
-            stderr_say(COMMAND, "%s", call->fault.text);
-        (void)fflush(NULL);
-        _exit(status);
-    }
-    if (child < 0 || waitpid(child, &status, 0) != child || !WIFEXITED(status))
-        return command_fail(call, COMMAND_FAILED, "the version could not be put in place");
-    return WEXITSTATUS(status);
-}
-
 static bool is_name_usable(const char *name)
 {
     char harmless[HEIGHT_NAME_MAX];
@@ -213,25 +195,35 @@ int upgrade_check_agreement(struct command_call *call, const struct upgrade_agre
     return status < 0 ? record_without_agent(call, wish, true) : status;
 }
 
-int upgrade_agree(struct command_call *call, const struct upgrade_agreement *wish)
+/* Has the agent take the plan, or records it for the next agent. Returns the exit status. */
+static int record_plan(struct command_call *call, const struct upgrade_agreement *wish,
+                       bool *has_agent)
 {
-    int status = COMMAND_DONE;
-    if (wish->install)
-        status = wish->needs_root || !rights_can_be_root()
-                     ? wish->install(call)
-                     : install_without_root(call, wish->install);
-    if (status != COMMAND_DONE)
-        return status;
-    status = ask_agent(call, wish, false);
-    if (status == COMMAND_DONE)
-        print_outlook(call);
-    if (status >= 0)
+    int status = ask_agent(call, wish, false);
+    *has_agent = status >= 0;
+    if (*has_agent)
         return status;
     status = record_without_agent(call, wish, false);
+    if (status != COMMAND_DONE)
+        return status;
     /* An agent that has started in the meantime might have read the folder before. */
-    if (status == COMMAND_DONE && ask_agent(call, wish, false) == COMMAND_DONE)
-        print_outlook(call);
-    if (status == COMMAND_DONE)
-        *call->fault.text = '\0';
+    *has_agent = ask_agent(call, wish, false) == COMMAND_DONE;
+    *call->fault.text = '\0';
     return status;
+}
+
+int upgrade_agree(struct command_call *call, const struct upgrade_agreement *wish)
+{
+    bool has_agent = false;
+    int status = wish->install ? patch_stage(call, wish->install) : COMMAND_DONE;
+    if (status == COMMAND_DONE && wish->install)
+        status = upgrade_check_agreement(call, wish);
+    if (status == COMMAND_DONE)
+        status = patch_place();
+    if (status == COMMAND_DONE)
+        status = record_plan(call, wish, &has_agent);
+    int settled = patch_settle(status == COMMAND_DONE);
+    if (status == COMMAND_DONE && has_agent)
+        print_outlook(call);
+    return status == COMMAND_DONE ? settled : status;
 }

@@ -13,11 +13,9 @@
 #include "node/genesis/program.h"
 #include "node/base/disk.h"
 #include "node/binary/fetch.h"
-#include "node/binary/plan_image.h"
 #include "node/binary/ready.h"
 #include "node/binary/resource.h"
 #include "node/home/upgrade_info.h"
-#include "node/driver/binary_command.h"
 #include "node/upgrade/upgrade.h"
 #include "node/base/shell.h"
 #include "node/base/rights.h"
@@ -29,13 +27,8 @@
 #include "node/command/prepare.h"
 
 #define COMMAND "upgrade prepare"
-#define NOT_BUILT                                                                                  \
-    "whether the sources can be fetched and built: a dry run runs neither git nor the build"
-#define PULL_MS (6 * 3600 * 1000)
-#define BUILD_WORDS 100
-#define BUILD_LENGTH (sizeof RESOURCE_DOCKER_BUILD - 1)
 
-static void print_progress(const char *line)
+void prepare_print_progress(const char *line)
 {
     puts(line);
     (void)fflush(stdout);
@@ -148,185 +141,15 @@ static bool choose_download_source(struct prepare_wishes *args, const struct set
     return true;
 }
 
-/* --- container images --- */
+/* --- the command --- */
 
-/* Tags the image for the upgrade, and pulls it first only if it is not on this host. Returns the
- * exit status. */
-static int pull_and_tag_image(struct command_call *call, const char *folder)
-{
-    const struct prepare_wishes *args = call->wishes;
-    const char *const pull[] = {args->docker, "--host",   args->host, "pull",
-                                "--quiet",    args->from, NULL};
-    const char *const tag[] = {args->docker, "--host",  args->host, "tag",
-                               args->from,   args->tag, NULL};
-    if (!program_run(tag, folder, PULL_MS, &call->fault) &&
-        (!program_run(pull, folder, PULL_MS, &call->fault) ||
-         !program_run(tag, folder, PULL_MS, &call->fault)))
-        return COMMAND_FAILED;
-    printf("%s is in place, as %s\n", args->from, args->tag);
-    return COMMAND_DONE;
-}
-
-/* Pulls the image of a plan with a height. It gets no tag, which would outlive that plan and
- * overrule the next one of its name. Returns the exit status. */
-static int pull_plan_image(struct command_call *call, const char *folder)
-{
-    const struct prepare_wishes *args = call->wishes;
-    const char *const pull[] = {args->docker, "--host",   args->host, "pull",
-                                "--quiet",    args->from, NULL};
-    if (!program_run(pull, folder, PULL_MS, &call->fault))
-        return COMMAND_FAILED;
-    printf("%s is in place\n", args->from);
-    return COMMAND_DONE;
-}
-
-/* Returns where in this word of `docker build` the path of its Dockerfile begins, or NULL if it has
- * none. `before` is the word before it. */
-static const char *find_dockerfile(const char *before, const char *word)
-{
-    static const char *const options[] = {"--file=", "-f=", "-f"};
-    if (strcmp(before, "-f") == 0 || strcmp(before, "--file") == 0)
-        return word;
-    for (size_t i = 0; i < sizeof options / sizeof *options; i++)
-        if (strncmp(word, options[i], strlen(options[i])) == 0 && word[strlen(options[i])])
-            return word + strlen(options[i]);
-    return NULL;
-}
-
-/* Runs `docker build` on FOLDER/sources with the arguments of upgrade.build, as if they were typed
- * there: a Dockerfile and a final "." or "./SUB" are in that folder. The client itself runs elsewhere,
- * since it takes settings from its home. The Engine runs the build's steps in containers. */
-static bool run_docker_build(const struct prepare_wishes *args, const char *folder,
-                             struct fault *fault)
-{
-    const char *argv[BUILD_WORDS + 10] = {args->docker, "--host", args->host,
-                                          "build",      "--tag",  args->tag};
-    char context[PROGRAM_PATH_MAX], file[PROGRAM_PATH_MAX];
-    char **words = settings_words(args->sources.build, fault);
-    size_t count = 6;
-    snprintf(context, sizeof context, "%s/sources", folder);
-    for (size_t i = 2; words && words[0] && words[1] && words[i] && i < BUILD_WORDS; i++) {
-        const char *word = words[i], *path = find_dockerfile(words[i - 1], word);
-        if (path && *path != '/') {
-            snprintf(file, sizeof file, "%.*s%s/sources/%s", (int)(path - word), word, folder,
-                     path);
-            argv[count++] = file;
-        } else if (!words[i + 1] && (strcmp(word, ".") == 0 || strncmp(word, "./", 2) == 0)) {
-            snprintf(context, sizeof context, "%s/sources%s", folder, word + 1);
-        } else {
-            argv[count++] = word;
-        }
-    }
-    argv[count] = context;
-    bool good = words && program_run(argv, folder, PULL_MS, fault);
-    free(words);
-    return good;
-}
-
-/* Fetches the sources into the temporary folder, and builds the upgrade's image. Returns the exit
- * status. */
-static int build_image_from_source(struct command_call *call, const char *folder)
-{
-    const struct prepare_wishes *args = call->wishes;
-    struct fault fault;
-    if (!fetch_sources(&args->sources, folder, &fault) || !run_docker_build(args, folder, &fault))
-        return command_fail(call, COMMAND_FAILED, "%.200s: %s",
-                            plan_info_redact_url(args->sources.source.url).text, fault.text);
-    printf("%s is in place\n", args->tag);
-    return COMMAND_DONE;
-}
-
-/* Sets the repository to build the image from: that of --url and --version, which a caller has read
- * from the plan, or else the plan's own, if it has one. */
-static void choose_image_sources(struct prepare_wishes *args, const struct settings *settings)
-{
-    const char *checksum = args->checksum;
-    bool vouched = checksum && strcmp(checksum, "none") != 0;
-    args->sources = (struct fetch){.build = settings_text(settings, SETTING_UPGRADE_BUILD),
-                                   .ca_file = settings_text(settings, SETTING_CHAIN_CA_FILE),
-                                   .say = print_progress};
-    if (args->url && args->version)
-        args->sources.source = (struct fetch_source){
-            .url = args->url, .version = args->version, .checksum = vouched ? checksum : ""};
-    else if (!args->image && args->resource.form == RESOURCE_SOURCES)
-        args->sources.source = resource_to_fetch_source(&args->resource, "");
-}
-
-/* Sets args->resource to the image or the sources that the plan specifies. */
-static bool find_plan_image(struct prepare_wishes *args, const struct settings *settings,
-                            const char *name, struct fault *fault)
-{
-    char quoted[SHELL_TEXT_MAX], image[RUNTIME_TARGET_MAX];
-    if (settings_chain(settings)->plans_have_time)
-        return resource_find_binary(&args->plan, settings, &args->resource, fault);
-    if (!plan_image_find(args->info ? args->info : args->plan.info, plan_info_get_platform(),
-                         image))
-        return fault_set(
-            fault,
-            "no image is known for this upgrade: `stagger upgrade prepare --name %.90s "
-            "--image IMAGE` uses yours",
-            shell_quote_word(name, quoted));
-    snprintf(args->resource.url, sizeof args->resource.url, "%s", image);
-    return true;
-}
-
-/* `source` is the repository from which the image would be built, or NULL. */
-static int print_dry_run_for_image(struct command_call *call, const char *name, const char *source)
-{
-    const struct prepare_wishes *args = call->wishes;
-    char place[COSMOVISOR_PATH_MAX];
-    text_fit(place, sizeof place, "%s as %s",
-             plan_info_redact_url(source ? source : args->from).text, args->tag);
-    const struct dry_run_own own = {
-        .new_version = name,
-        .place = place,
-        .unchecked = {
-            source
-                ? NOT_BUILT
-                : "whether the image is on this host or can be pulled: a dry run does not run docker"}};
-    dry_run_print_upgrade(call, &own, args->height);
-    return COMMAND_DONE;
-}
-
-/* Pulls or builds the upgrade's container image, and tags it. Returns the exit status. */
 static int prepare_image(struct command_call *call)
 {
     RIGHTS_AS(0); /* for the Engine; nothing here touches the home */
-    struct prepare_wishes *args = call->wishes;
-    const struct settings *settings = call->settings;
     int status;
     const char *name = find_upgrade_name(call, NULL, &status);
-    if (!name)
-        return status;
-    if (!args->image && !args->url && !find_plan_image(args, settings, name, &call->fault))
-        return COMMAND_FAILED;
-    choose_image_sources(args, settings);
-    const char *source = args->sources.source.url, *words = args->sources.build;
-    args->from = args->image ? args->image : args->resource.url;
-    if (source && (!words || strncmp(words, RESOURCE_DOCKER_BUILD, BUILD_LENGTH) != 0))
-        return command_fail(call, COMMAND_FAILED,
-                            "%.200s: an image is built by upgrade.build = " RESOURCE_DOCKER_BUILD,
-                            plan_info_redact_url(source).text);
-    if (!source && (*args->from == '-' || !strstr(args->from, "sha256:")))
-        return command_fail(call, COMMAND_FAILED,
-                            "%.200s: a tag can be moved to a different image; expected "
-                            "NAME@sha256:... (`docker images --digests`), or the image's id",
-                            args->from);
-    if (!program_find(binary_command_find_engine(), args->docker, &call->fault))
-        return command_fail(call, COMMAND_FAILED,
-                            "the command docker is missing: apt install docker.io");
-    snprintf(args->host, sizeof args->host, "unix://%.4000s",
-             settings_text(settings, SETTING_DOCKER_SOCKET));
-    binary_command_name_upgrade_image(settings, name, args->tag, sizeof args->tag);
-    if (args->dry_run)
-        return print_dry_run_for_image(call, name, source);
-    if (!source && !args->image && !settings_chain(settings)->plans_have_time)
-        return command_scratch(call, pull_plan_image, COMMAND_FAILED);
-    return command_scratch(call, source ? build_image_from_source : pull_and_tag_image,
-                           COMMAND_FAILED);
+    return name ? prepare_place_image(call, name) : status;
 }
-
-/* --- the command --- */
 
 /* Reads the plan's list of binaries again, and nothing else. Returns the exit status. */
 static int recheck_list(struct command_call *call, const struct fetch *fetch)
@@ -341,9 +164,7 @@ static int recheck_list(struct command_call *call, const struct fetch *fetch)
     return COMMAND_DONE;
 }
 
-/* Adds the command that takes the operator's own file to the fault of a download, and returns the
- * exit status. */
-static int advise_own_file(struct command_call *call, const char *name)
+int prepare_advise_own_file(struct command_call *call, const char *name)
 {
     const struct fault why = call->fault;
     char quoted[SHELL_TEXT_MAX];
@@ -354,18 +175,13 @@ static int advise_own_file(struct command_call *call, const char *name)
     return COMMAND_FAILED;
 }
 
-/* Does what the command is asked for, up to the test of the binary. With a `scratch` folder that is a
- * dry run. Returns the exit status. */
+/* Does what the command is asked for. With a `scratch` folder that is a dry run. Returns the exit
+ * status. */
 static int fetch_binary(struct command_call *call, const char *scratch)
 {
     struct prepare_wishes *args = call->wishes;
-    struct fetch *fetch = args->binary;
-    fetch->scratch = scratch;
-    if (args->recheck)
-        return recheck_list(call, fetch);
-    return fetch_install_binary(fetch, args->path, &call->fault)
-               ? COMMAND_DONE
-               : advise_own_file(call, fetch->name);
+    args->binary->scratch = scratch;
+    return args->recheck ? recheck_list(call, args->binary) : prepare_place_binary(call);
 }
 
 /* A dry run keeps root for the agent's socket. It reads the file without it, as the same user as the
@@ -383,7 +199,7 @@ static int rehearse_without_root(struct command_call *call)
 
 /* Checks the binary as far as that runs nothing, and prints what would become of it. Returns the exit
  * status. */
-static int run_dry_for_binary(struct command_call *call, bool is_tested)
+static int run_dry_for_binary(struct command_call *call)
 {
     const struct prepare_wishes *args = call->wishes;
     const struct fetch *fetch = args->binary;
@@ -403,44 +219,15 @@ static int run_dry_for_binary(struct command_call *call, bool is_tested)
             path);
         own.place = place;
         own.loss = is_there ? DRY_RUN_REPLACES : NULL;
-        own.unchecked[0] = fetch->source.version ? NOT_BUILT : NULL;
+        own.unchecked[0] = fetch->source.version ? PREPARE_NOT_BUILT : NULL;
     }
-    if (is_tested) {
+    if (!args->is_for_container) {
         text_fit(test, sizeof test, "%s version", path);
         own.test = test;
         own.unchecked[1] = DRY_RUN_NOT_STARTED;
     }
     dry_run_print_upgrade(call, &own, args->height);
     return COMMAND_DONE;
-}
-
-static uint64_t fingerprint_current_binary(const struct cosmovisor *tree)
-{
-    char path[COSMOVISOR_PATH_MAX];
-    return cosmovisor_binary(tree, NULL, path, NULL) ? disk_fingerprint_file(path) : 0;
-}
-
-/* Installs the binary, and tests it unless it `is_inside` a container, whose libraries it can need.
- * Returns the exit status. */
-static int install_binary(struct command_call *call, bool is_inside)
-{
-    struct prepare_wishes *args = call->wishes;
-    const struct cosmovisor *tree = args->binary->tree;
-    uint64_t before = fingerprint_current_binary(tree);
-    int status = fetch_binary(call, NULL);
-    if (status != COMMAND_DONE || args->recheck)
-        return status;
-    if (before != 0 && before != fingerprint_current_binary(tree))
-        printf(
-            "warning: this has replaced the binary of the current version. A node that has failed gets it at its next start. "
-            "For a node that works, run `stagger reboot`: that installs it in a turn, with a trial, and a crash would start it without one\n");
-    memcpy(args->home, tree->home, sizeof args->home);
-    args->is_confined = settings_choice(call->settings, SETTING_UPGRADE_MODE) != UPGRADE_AUTO &&
-                        fetch_is_from_plan(tree, args->binary->name);
-    if (is_inside)
-        print_line(stdout, "%s is in place for the container's cosmovisor, and was not tried",
-                   args->path);
-    return is_inside ? COMMAND_DONE : prepare_test_and_report(call);
 }
 
 /* Finds cosmovisor's folders. A node that a unit or a command starts need not have any, and the fault
@@ -491,8 +278,7 @@ static int put_version_in_place(struct command_call *call)
                           .is_operators_choice = args->file || (args->checksum && !args->url),
                           .build = settings_text(settings, SETTING_UPGRADE_BUILD),
                           .ca_file = settings_text(settings, SETTING_CHAIN_CA_FILE),
-                          .say = print_progress,
-                          .owner = call};
+                          .say = prepare_print_progress};
     int status;
     restrict_process();
     if (args->checksum &&
@@ -509,12 +295,21 @@ static int put_version_in_place(struct command_call *call)
     if (!fetch.name)
         return status;
     if (!choose_download_source(args, settings, &fetch, fault))
-        return advise_own_file(call, fetch.name);
-    fetch.test = args->file && !is_inside ? prepare_test_replacement : NULL;
+        return prepare_advise_own_file(call, fetch.name);
+    fetch.takes_broken = args->force;
+    args->is_for_container = is_inside;
     args->binary = &fetch;
-    status = args->dry_run ? run_dry_for_binary(call, !is_inside) : install_binary(call, is_inside);
+    status = args->dry_run ? run_dry_for_binary(call) : fetch_binary(call, NULL);
     args->binary = NULL;
     return status;
+}
+
+/* Puts the version in place without the right to become root again, which only an image needs. */
+static int put_version_without_root(struct command_call *call)
+{
+    if (!is_image_wanted(call) && !rights_drop(rights_find_present(), &call->fault))
+        return COMMAND_FAILED;
+    return put_version_in_place(call);
 }
 
 static int run_upgrade_prepare(struct command_call *call)
@@ -528,8 +323,7 @@ static int run_upgrade_prepare(struct command_call *call)
     const struct upgrade_agreement wish = {.name = args->name,
                                            .height = args->height,
                                            .stays_down = args->stays_down,
-                                           .install = has_source ? put_version_in_place : NULL,
-                                           .needs_root = is_image_wanted(call)};
+                                           .install = has_source ? put_version_without_root : NULL};
     int status = upgrade_check_agreement(call, &wish);
     if (status != COMMAND_DONE)
         return status;
@@ -552,6 +346,8 @@ static const struct command_option options[] = {
     {"dry-run", NULL,
      "make the same checks and change nothing; print what would be put where, and the agent's steps at the upgrade",
      .at = offsetof(struct prepare_wishes, dry_run)},
+    {"force", NULL, "put the binary in place even if it fails its try",
+     .at = offsetof(struct prepare_wishes, force), .is_in_full = true},
     {"stays-down", NULL, "with --height: you have made sure that nothing restarts the node",
      .at = offsetof(struct prepare_wishes, stays_down)},
     {"checksum", "SUM",
@@ -570,12 +366,25 @@ static const struct command_option options[] = {
     {0}};
 
 static const enum setting settings_used[] = {
-    SETTING_PROCESS_HOME,     SETTING_PROCESS_NAME,      SETTING_CHAIN_KIND,
-    SETTING_CHAIN_ID,         SETTING_CHAIN_NODE,        SETTING_CHAIN_OTHERS,
-    SETTING_CHAIN_CA_FILE,    SETTING_CHAIN_TIMEOUT,     SETTING_RUNTIME_DRIVER,
-    SETTING_UPGRADE_CHECKSUM, SETTING_UPGRADE_RESOURCES, SETTING_UPGRADE_BUILD,
-    SETTING_DOCKER_SOCKET,    SETTING_DOCKER_UPGRADES,   SETTING_UPGRADE_MODE,
-    SETTING_AGENT_DIR,        SETTING_AGENT_CONTROL,     SETTING_COUNT,
+    SETTING_PROCESS_HOME,
+    SETTING_PROCESS_NAME,
+    SETTING_CHAIN_KIND,
+    SETTING_CHAIN_ID,
+    SETTING_CHAIN_NODE,
+    SETTING_CHAIN_OTHERS,
+    SETTING_CHAIN_CA_FILE,
+    SETTING_CHAIN_TIMEOUT,
+    SETTING_RUNTIME_DRIVER,
+    SETTING_UPGRADE_CHECKSUM,
+    SETTING_UPGRADE_RESOURCES,
+    SETTING_UPGRADE_BUILD,
+    SETTING_DOCKER_SOCKET,
+    SETTING_DOCKER_UPGRADES,
+    SETTING_UPGRADE_MODE,
+    SETTING_AGENT_DIR,
+    SETTING_AGENT_CONTROL,
+    SETTING_DOCKER_CONTAINER,
+    SETTING_COUNT,
 };
 /* Returns which privileges the command keeps: root for a container image or for the agent's socket, and access to
  * cosmovisor's folders. The file of --file is opened before they are dropped. */
@@ -597,7 +406,7 @@ static const struct command_input input = {
 const struct command upgrade_prepare = {
     COMMAND,
     "Puts the binary of the scheduled upgrade in the place where the node will be started from,\n"
-    "and tries it once. It comes from the address in the plan, or from you. A download from the\n"
+    "unless it fails a try. It comes from the address in the plan, or from you. A download from the\n"
     "plan is compared with the plan's checksum, if there is one. Your own file is not: pass\n"
     "--checksum for it. A binary that is there already is kept, unless you pass --file. The agent\n"
     "does the same by itself if process.download allows it. The plan's binary is tried in a\n"

@@ -88,14 +88,15 @@ struct next_binary {
     enum versions_kind kind;    /* for upgrades at a height, as are the next two */
     bool is_run_by_command;     /* `ready` tries it through the driver's setting `program` */
     struct image_watch *images; /* NULL unless the kind is VERSIONS_AS_IMAGES */
-    struct ready *ready;    /* NULL: the driver provides the binary, and nothing is known of it */
-    struct resource source; /* where the plan says that the binary is */
-    char image[RUNTIME_TARGET_MAX]; /* the image that the driver docker builds from it */
-    char trouble[FAULT_MAX];        /* why it is not available there; "" if it is */
-    bool undecided;                 /* the plan lists a resource that no setting explains */
-    bool unneeded;                  /* plan_leaves_node_unchanged() */
-    char services[FAULT_MAX];       /* the plan's other services, for the operator to change */
-    const char *name;               /* of the upgrade for which it is prepared */
+    struct ready *ready; /* NULL: the driver provides the binary, and nothing is known of it */
+    struct unchanged_watch *unchanged; /* whether it is the version that runs */
+    struct resource source;            /* where the plan says that the binary is */
+    char image[RUNTIME_TARGET_MAX];    /* the image that the driver docker builds from it */
+    char trouble[FAULT_MAX];           /* why it is not available there; "" if it is */
+    bool undecided;                    /* the plan lists a resource that no setting explains */
+    bool unneeded;                     /* plan_leaves_node_unchanged() */
+    char services[FAULT_MAX];          /* the plan's other services, for the operator to change */
+    const char *name;                  /* of the upgrade for which it is prepared */
 };
 
 /* Sets up the finding, downloading and testing of upgrade binaries for the node's driver. */

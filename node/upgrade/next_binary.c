@@ -1,6 +1,7 @@
 /* Has the binary of the next upgrade found, downloaded and tested (binary/ready.h), for all
  * kinds of upgrade. */
 
+#include "node/binary/unchanged.h"
 #include "node/driver/binary_command.h"
 #include "node/home/places.h"
 #include "node/upgrade/internal.h"
@@ -64,6 +65,7 @@ bool next_binary_open(struct agent *agent, struct fault *fault)
     const struct runtime_driver *driver = runtime_driver(settings);
     bool timed = agent->upgrade->timed && upgrade_mode(agent) != UPGRADE_OFF;
     program->name = "";
+    program->unchanged = unchanged_create_watch(agent->loop, settings);
     if (timed && !resource_settings_good(settings, fault))
         return false;
     if (!driver->is_parent && versions_are_switched(settings, NULL))
@@ -118,6 +120,28 @@ static int64_t estimate_time_left_ms(const struct agent *agent)
     return blocks > 0 && blocks < INT32_MAX ? blocks * agent_pace_ms(agent) : 0;
 }
 
+/* Has the version of upgrade `name` compared with the running one. The image of a container that starts
+ * its binary from a volume says nothing about that. */
+static void compare_with_running(const struct agent *agent, const char *name)
+{
+    const struct next_binary *program = &agent->upgrade->program;
+    if (!program->unchanged)
+        return;
+    if (!*name || !agent->runtime || !runtime_driver(agent->settings)->takes_image) {
+        unchanged_poll_binary(program->unchanged, program->has_tree ? &program->tree : NULL, name);
+        return;
+    }
+    struct cosmovisor tree;
+    const struct volume_binary binary = runtime_find_volume_binary(agent->runtime);
+    const struct upgrade_image *image = program->images ? image_watch_get(program->images) : NULL;
+    bool is_here = image ? *image->id != '\0' : ready_get_state(program->ready) == READY_OK;
+    if (is_here && !binary.is_lasting)
+        unchanged_poll_image(program->unchanged, image ? image->id : program->image);
+    else
+        unchanged_poll_binary(program->unchanged,
+                              cosmovisor_find_around(&tree, binary.path) ? &tree : NULL, name);
+}
+
 void next_binary_prepare(struct agent *agent, const char *name, const char *info)
 {
     /* No binary is tested while a turn has the node down: a wrapper might start a node whatever its
@@ -125,6 +149,7 @@ void next_binary_prepare(struct agent *agent, const char *name, const char *info
     struct next_binary *program = &agent->upgrade->program;
     const struct coord_memory *m = &agent->core.memory;
     bool is_in_turn = m->state == COORD_OFFLINE && m->errand == ERRAND_REBOOT;
+    compare_with_running(agent, name);
     if (!program->images && (!program->ready || is_in_turn))
         return;
     program->name = name;

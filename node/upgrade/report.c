@@ -8,6 +8,7 @@
 #include "node/upgrade/internal.h"
 #include "node/upgrade/readiness.h"
 #include "node/binary/plan_info.h"
+#include "node/binary/unchanged.h"
 
 json_t *report_refuse_turn(const struct agent *agent)
 {
@@ -176,6 +177,20 @@ static bool lacks_binary(const struct agent *agent)
     return state == READY_ABSENT || state == READY_UNFIT;
 }
 
+/* Adds a warning to the description of an upgrade that is still to come, if its version is the one that
+ * runs. */
+static void warn_if_unchanged(const struct agent *agent, json_t *object)
+{
+    const struct upgrade *upgrade = agent->upgrade;
+    bool is_ahead = !in_bool(object, "stands") && !life_awaits_upgrade(&agent->owner.life);
+    if (!is_ahead || upgrade->program.unneeded ||
+        !unchanged_has_match(upgrade->program.unchanged) ||
+        strcmp(in_text(object, "program"), "ready") != 0)
+        return;
+    json_set(object, "warning", json_string(UNCHANGED_WARNING));
+    json_set(object, "text", json_sprintf("%s; but " UNCHANGED_WARNING, in_text(object, "text")));
+}
+
 json_t *upgrade_json(const struct agent *agent)
 {
     char doubt[CHAIN_DOUBT_MAX] = "";
@@ -186,6 +201,7 @@ json_t *upgrade_json(const struct agent *agent)
         json_set(object, "lacks_binary", json_boolean(lacks_binary(agent)));
     if (json_is_object(object) && !json_object_get(object, "beside"))
         (void)json_object_set_new(object, "beside", upgrade_services_json(agent, NULL));
+    warn_if_unchanged(agent, object);
     readiness_add_sums(agent, object);
     return object;
 }

@@ -6,6 +6,7 @@
 
 #include "node/base/exit_status.h"
 #include "node/base/json_value.h"
+#include "node/binary/unchanged.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
 
@@ -272,6 +273,7 @@ void upgrade_destroy(struct agent *agent)
     space_check_cancel(&agent->upgrade->room);
     ready_destroy(&agent->upgrade->program.ready);
     image_watch_destroy(&agent->upgrade->program.images);
+    unchanged_destroy_watch(&agent->upgrade->program.unchanged);
     free(agent->upgrade);
     agent->upgrade = NULL;
 }

@@ -21,7 +21,10 @@ class Patch(unittest.TestCase):
         self.assertEqual(world.status()["state"], "IDLE")
 
         net.hand("program", str(binary), "--software", "v0.4.14")
+        self.assertEqual(world.run(0, "stagger hold").returncode, 0)
         self.assertTrue(json.loads(world.run(0, f"stagger reboot --to v2 --file {binary} --json").stdout)["ok"])
+        net.hand("program", str(next(net.home_of(0).glob("cosmovisor/upgrades/v2/bin/[!.]*"))), "--software", "v0.4.15")  # by hand, before its turn
+        self.assertEqual(world.run(0, "stagger unhold").returncode, 0)
         poll(lambda: world.status()["runtime"]["installed"] == "v2", "v2 is installed", PATIENCE_S, 0.3)
         self.assertEqual(world.run(0, "stagger rollback --wait").returncode, 0)
         poll(lambda: world.status()["runtime"]["installed"] == "genesis", "the previous version is back", PATIENCE_S, 0.3)

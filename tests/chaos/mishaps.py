@@ -80,13 +80,13 @@ async def put_version_by_hand(host: Host, way: str, then: str) -> None:
 
 
 async def offer_broken_file(host: Host, damage: str, name: str, command: str) -> None:
-    """He repeats the command for the installed version, or types it for a new one, with a file that is no binary."""
+    """He repeats the command for the installed version, or types it for a new one, with a file that does not run."""
     current = (TREE / "current").resolve()
     version = host.create_version(GOOD)
     target = current.name if name == "installed" and current.parent.name == "upgrades" else version.name
     file = host.download(version)
     del host.history.versions[version.name]
-    file.write_bytes(file.read_bytes()[:3000] if damage == "cut short" else WEB_PAGE)
+    file.write_bytes({"cut short": file.read_bytes()[:3000], "a web page": WEB_PAGE, "fails": b"#!/bin/sh\nexit 127\n"}[damage])
     await host.type(f"stagger {command} {target} --file {file}")
 
 

@@ -409,7 +409,7 @@ STEPS = {
     "slow down the stop": StepKind(mishaps.slow_down_stop, 0, {"seconds": (120, 240), "by": OCCASIONS}),
     "slow down the backups": StepKind(mishaps.slow_down_backups, 0, {"seconds": (120, 240), "by": ("a patch", "nothing")}),
     "put a version by hand": StepKind(mishaps.put_version_by_hand, 0, {"way": ("switch", "copy"), "then": ("nothing", "roll back", "roll back")}),
-    "offer a broken file": StepKind(mishaps.offer_broken_file, 0, {"damage": ("cut short", "cut short", "a web page"), "name": ("new", "installed"),
+    "offer a broken file": StepKind(mishaps.offer_broken_file, 0, {"damage": ("cut short", "fails", "a web page"), "name": ("new", "installed"),
                                                                    "command": ("upgrade prepare --name", "reboot --to")}),
     "overrule the upgrade": StepKind(mishaps.overrule_upgrade, 0, {"way": ("a maintenance", "an earlier version"), "seconds": (180, 300)},
                                      chains=("dcl", "cosmos")),

@@ -222,16 +222,16 @@ class OtherUsers(Home):
             with self.subTest(user), as_user(user, lambda: self.lock(self.home)) as holder:
                 self.assertIn(f"has to finish first (pid {holder})", self.backup("x")[1])
 
-    def test_two_of_ours_exclude_each_other_under_their_lock(self):
+    def test_a_download_is_closed_to_strangers_and_keeps_no_one_waiting(self):
         with as_user(OTHER, lambda: self.lock(self.tree)), socket.create_server(("127.0.0.1", 0)) as silent:
             url = f"http://127.0.0.1:{silent.getsockname()[1]}/noded"
             with subprocess.Popen([STAGGER, "upgrade", "prepare", *self.words, "--name", "v3", "--url", url, "--checksum", "0" * 64],
                                   env=QUIET) as first, silent.accept()[0]:
-                said = self.prepare("echo v2")[1]
-                mode = (self.tree / ".stagger.lock").stat().st_mode & 0o777
+                status = self.prepare("echo v2")[0]
+                modes = [draft.stat().st_mode & 0o777 for draft in self.tree.glob(".*")]
                 first.send_signal(signal.SIGKILL)
-        self.assertIn("another `stagger upgrade prepare` is running", said)
-        self.assertEqual((mode, self.prepare("echo v2")[0]), (0o600, 0))
+        self.assertEqual((status, modes), (0, [0o700]))
+        self.assertEqual((self.prepare("echo v2")[0], list(self.tree.glob(".*"))), (0, []), "the next command removes its draft")
 
     def answers(self, user, path, *words, cwd=None):
         """Whether root believes this user's socket."""
