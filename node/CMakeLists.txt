@@ -433,9 +433,11 @@ add_library(stagger_node STATIC
     setup/host.c
     setup/install.c
     setup/instances.c
+    setup/jobs.c
     setup/key.c
     setup/network.c
     setup/node.c
+    setup/node_binary.c
     setup/old_unit.c
     setup/process.c
     setup/program.c

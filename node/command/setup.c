@@ -15,6 +15,8 @@
 #include "node/setup/access.h"
 #include "node/setup/instances.h"
 #include "node/setup/auto_updates.h"
+#include "node/setup/jobs.h"
+#include "node/setup/node_binary.h"
 #include "node/setup/program.h"
 #include "node/setup/protect.h"
 #include "node/upgrade/versions.h"
@@ -230,7 +232,7 @@ static void note_missing_driver(struct setup *setup)
  * coordinating with the other validators. Each note has the command that prevents it. */
 static void note_uncoordinated_restarts(struct setup *setup)
 {
-    char stem[HOST_WORD_MAX], file[HOST_PATH_MAX], word[SHELL_TEXT_MAX];
+    char stem[HOST_WORD_MAX], word[SHELL_TEXT_MAX];
     const struct runtime_driver *driver = runtime_driver(setup->after);
     for (const struct auto_updater *one = auto_updaters; one->description; one++)
         if (one->is_enabled(&setup->host) &&
@@ -238,19 +240,7 @@ static void note_uncoordinated_restarts(struct setup *setup)
             setup_add_line(setup->notes,
                            "%s, even when it is not this validator's turn: `%s` prevents that%s",
                            one->description, one->disable_command, one->alternative);
-    uint32_t number = auto_updates_find_cron_line(&setup->host, setup->node, file);
-    const char *quote = number && text_is_word(file) ? "'" : "";
-    if (number)
-        setup_add_line(setup->notes,
-                       "cron reboots this host or restarts its node, even when it is not this "
-                       "validator's turn: `sudo sed -i '%us/^/# /' %s%s%s` prevents that",
-                       number, quote, shell_quote_word(file, word), quote);
-    if (auto_updates_find_timer(&setup->host, setup->node, stem))
-        setup_add_line(
-            setup->notes,
-            "%s reboots this host or restarts its node, even when it is not this validator's "
-            "turn: `sudo systemctl disable --now %s` prevents that",
-            stem, shell_quote_word(stem, word));
+    jobs_note_restarts(&setup->host, setup->node, setup->notes);
     if (driver->is_parent || !setup->node)
         return;
     shell_quote_word(setup->node->unit, word);
@@ -352,6 +342,16 @@ static bool keep_node_root(struct setup *setup, struct fault *fault)
     return !is_root || settings_read_flag(setup->after, SETTING_PROCESS_USER, "root", fault);
 }
 
+/* Checks that an agent that takes the node over starts the same binary. One that was set up to run this
+ * node before can have installed newer versions since. */
+static bool check_takeover(struct setup *setup, struct fault *fault)
+{
+    const struct host_node *node = setup->node;
+    bool was_agents = setup->same_node && runtime_driver(setup->before)->keeps_tree;
+    return !node || node->by_agent || was_agents || !runtime_driver(setup->after)->keeps_tree ||
+           node_binary_check_takeover(&setup->host, node, setup->notes, fault);
+}
+
 /* Builds the new settings and their text, lists how they differ from the old ones, and adds the
  * notes about them. */
 static bool build_new_config(struct setup *setup, struct fault *fault)
@@ -373,7 +373,7 @@ static bool build_new_config(struct setup *setup, struct fault *fault)
                           propose_height_switch(setup, fault) && keep_node_root(setup, fault)
                       ? conf_format_settings(setup->after, setup->config, fault)
                       : NULL;
-    if (!setup->text)
+    if (!setup->text || !check_takeover(setup, fault))
         return false;
     conf_list_differences(setup->before, setup->after, setup->differences);
     note_missing_driver(setup);

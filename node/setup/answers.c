@@ -62,6 +62,26 @@ static bool is_node_setting(enum setting setting)
            (setting >= SETTING_RUNTIME_DRIVER && setting < SETTING_HOOKS_PRE_STOP);
 }
 
+/* Returns whether the setting says something about the node that holds with every driver. */
+static bool outlasts_driver(enum setting setting)
+{
+    return setting == SETTING_RUNTIME_SIGNS_ON || setting == SETTING_PROCESS_BACKUPS ||
+           setting == SETTING_PROCESS_BACKUP_DIR || setting == SETTING_PROCESS_DOWNLOAD ||
+           setting == SETTING_UPGRADE_MODE;
+}
+
+/* Returns whether the old configuration is for the node that was found, whatever has run it then. */
+static bool is_for_found_node(const struct answers *answers)
+{
+    const struct settings *before = answers->before;
+    const char *home = settings_text(before, SETTING_PROCESS_HOME);
+    if (home && answers->node && strcmp(home, answers->node->home) == 0)
+        return true;
+    return is_setting_set(before, SETTING_RUNTIME_DRIVER)
+               ? answers_match_node(before, answers->node)
+               : !home;
+}
+
 static bool is_account_setting(enum setting setting)
 {
     return setting >= SETTING_ACCOUNT_KEY && setting <= SETTING_ACCOUNT_PASSPHRASE_FD;
@@ -74,14 +94,15 @@ static bool has_signing_account(const struct settings *settings)
            is_setting_set(settings, SETTING_ACCOUNT_SIGNER);
 }
 
-/* Copies the old configuration, without the node's settings if the node is a different one, and
- * without the account's if the operator has specified one. */
+/* Copies the old configuration, without the node's settings if the node or its driver is a
+ * different one, and without the account's if the operator has specified one. */
 static bool copy_old_settings(const struct answers *answers, bool same_node,
                               struct settings *settings, struct fault *fault)
 {
     bool good = true;
     for (enum setting i = 0; answers->before && good && i < SETTING_COUNT; i++)
-        if ((same_node || !is_node_setting(i)) &&
+        if ((same_node || !is_node_setting(i) ||
+             (outlasts_driver(i) && is_for_found_node(answers))) &&
             !(is_account_setting(i) && has_signing_account(answers->given)))
             good = settings_copy(settings, answers->before, i, fault);
     return good;

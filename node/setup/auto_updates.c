@@ -1,12 +1,9 @@
 /* Detects automatic jobs that reboot the host or restart the node. */
 #include "node/setup/auto_updates.h"
 
-#include <glob.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#include "node/base/launch.h"
 #include "node/setup/unit.h"
 #include "node/setup/shell_words.h"
 
@@ -122,120 +119,6 @@ bool auto_updates_needrestart_applies(const struct host *host, const char *unit,
     }
     return *stem && !spared && strcmp(mode, "l") != 0 &&
            host_has_path(host, "/usr/sbin/needrestart");
-}
-
-/* --- cron --- */
-
-/* Returns whether a command line reboots the host or restarts the node. "@reboot" is a time, and
- * `stagger reboot` waits for its turn. Modifies `line`. */
-static bool does_line_restart_node(char *line, const struct host_node *node)
-{
-    bool reboots = false, shuts = false, again = false, restarts = false, named = false;
-    char *rest = NULL;
-    if (line[strspn(line, " \t")] == '#')
-        return false;
-    for (char *word = strtok_r(line, " \t\r\"'`;&|()", &rest); word;
-         word = strtok_r(NULL, " \t\r\"'`;&|()", &rest)) {
-        const char *name = launch_base_name(word);
-        if (strcmp(name, "stagger") == 0)
-            return false;
-        reboots = reboots || strcmp(name, "reboot") == 0;
-        shuts = shuts || strcmp(name, "shutdown") == 0;
-        again = again || strcmp(name, "-r") == 0;
-        restarts = restarts || strcmp(name, "restart") == 0;
-        named =
-            named ||
-            (node && (strcmp(name, node->container) == 0 || unit_matches_name(name, node->unit)));
-    }
-    return reboots || (shuts && again) || (restarts && named);
-}
-
-uint32_t auto_updates_find_cron_line(const struct host *host, const struct host_node *node,
-                                     char file[HOST_PATH_MAX])
-{
-    static const char *const places[] = {"/etc/crontab", "/etc/cron.*/*", "/var/spool/cron/*",
-                                         "/var/spool/cron/crontabs/*"};
-    uint32_t number = 0;
-    for (size_t p = 0; !number && p < sizeof places / sizeof *places; p++) {
-        json_t *files = host_read_matching_files(host, places[p]), *text;
-        const char *path;
-        json_object_foreach(files, path, text)
-        {
-            char *lines = strdup(json_string_value(text)), *next;
-            uint32_t count = 1;
-            for (char *line = lines; !number && line; line = next, count++) {
-                next = strchr(line, '\n');
-                if (next)
-                    *next++ = '\0';
-                number = does_line_restart_node(line, node) ? count : 0;
-            }
-            free(lines);
-            if (number) {
-                snprintf(file, HOST_PATH_MAX, "%s", path + strlen(host->root));
-                break;
-            }
-        }
-        json_decref(files);
-    }
-    return number;
-}
-
-/* --- systemd --- */
-
-/* Returns whether an ExecStart line of this systemd service reboots the host or restarts the
- * node. */
-static bool does_service_restart_node(const struct host *host, const char *name,
-                                      const struct host_node *node)
-{
-    static const char key[] = "ExecStart";
-    struct unit unit;
-    bool restarts = false;
-    if (!unit_read(host, name, &unit))
-        return false;
-    for (size_t i = 0; !restarts && i < json_array_size(unit.lines); i++) {
-        char *line = strdup(in_list(unit.lines, i));
-        restarts =
-            line && strncmp(line, key, strlen(key)) == 0 && does_line_restart_node(line, node);
-        free(line);
-    }
-    unit_clear(&unit);
-    return restarts;
-}
-
-/* Writes the service that a systemd timer starts: its Unit=, or the service with the timer's
- * name. */
-static void find_timer_service(const struct host *host, const char *timer,
-                               char service[HOST_WORD_MAX])
-{
-    static const char *const folders[] = {UNIT_FOLDERS};
-    char path[HOST_PATH_MAX], *text = NULL;
-    for (size_t i = 0; !text && i < sizeof folders / sizeof *folders; i++) {
-        snprintf(path, sizeof path, "%s/%s", folders[i], timer);
-        text = host_read_text(host, path);
-    }
-    snprintf(service, HOST_WORD_MAX, "%.*s.service", (int)(strlen(timer) - strlen(".timer")),
-             timer);
-    if (text)
-        find_last_assignment(text, "Unit", service);
-    free(text);
-}
-
-bool auto_updates_find_timer(const struct host *host, const struct host_node *node,
-                             char timer[HOST_WORD_MAX])
-{
-    char path[HOST_PATH_MAX];
-    glob_t found;
-    bool restarts = false;
-    host_resolve_path(host, "/etc/systemd/system/timers.target.wants/*.timer", path);
-    size_t count = glob(path, 0, NULL, &found) == 0 ? found.gl_pathc : 0;
-    for (size_t i = 0; !restarts && i < count; i++) {
-        char service[HOST_WORD_MAX];
-        snprintf(timer, HOST_WORD_MAX, "%s", strrchr(found.gl_pathv[i], '/') + 1);
-        find_timer_service(host, timer, service);
-        restarts = does_service_restart_node(host, service, node);
-    }
-    globfree(&found);
-    return restarts;
 }
 
 bool auto_updates_find_runtime_limit(const struct host *host, const char *name,

@@ -21,16 +21,6 @@ extern const struct auto_updater auto_updaters[];
 bool auto_updates_needrestart_applies(const struct host *host, const char *unit,
                                       char stem[HOST_WORD_MAX]);
 
-/* Returns the number of the first line of a crontab or cron script that reboots the host or
- * restarts the node, and writes its file; 0 if there is none. `node` can be NULL. */
-uint32_t auto_updates_find_cron_line(const struct host *host, const struct host_node *node,
-                                     char file[HOST_PATH_MAX]);
-
-/* Returns whether an enabled systemd timer reboots the host or restarts the node, and writes its
- * name. */
-bool auto_updates_find_timer(const struct host *host, const struct host_node *node,
-                             char timer[HOST_WORD_MAX]);
-
 /* Returns whether RuntimeMaxSec= stops the unit, and writes that time to `after`. */
 bool auto_updates_find_runtime_limit(const struct host *host, const char *name,
                                      char after[HOST_WORD_MAX]);

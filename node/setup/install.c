@@ -17,6 +17,7 @@
 #include "node/base/disk.h"
 #include "node/base/filter.h"
 #include "node/base/json_value.h"
+#include "node/setup/node_binary.h"
 #include "node/setup/service.h"
 #include "node/setup/access.h"
 
@@ -182,32 +183,6 @@ bool install_become(const struct host *host, const struct host_user *user,
 
 /* --- cosmovisor's tree --- */
 
-/* Opens the node's binary with the rights of the node's user, who has chosen it. A bare name is
- * searched for in /usr/local/bin, /usr/bin and /bin. Returns -1 if that fails. */
-static int open_binary(const struct host *host, const struct host_node *node)
-{
-    static const char *const places[] = {"", "/usr/local/bin/", "/usr/bin/", "/bin/"};
-    char path[HOST_PATH_MAX];
-    struct host as_user = *host;
-    struct host_user user;
-    int fd = -1;
-    if (host_user(host, node->user, &user))
-        as_user.reader = (struct rights_owner){.uid = user.uid, .gid = user.gid};
-    snprintf(path, sizeof path, "/proc/%ld/exe", (long)node->pid);
-    if (host->root_fd < 0 && strcmp(node->program, path) == 0) {
-        /* Only root can follow this link for certain. The file itself is opened as the user. */
-        int OPENED running = open(path, O_PATH | O_CLOEXEC);
-        snprintf(path, sizeof path, "/proc/self/fd/%d", running);
-        RIGHTS_OF(as_user.reader);
-        return open(path, O_RDONLY | O_CLOEXEC);
-    }
-    for (size_t i = *node->program == '/' ? 0 : 1; *node->program && fd < 0 && i < 4; i++) {
-        snprintf(path, sizeof path, "%s%.4000s", places[i], node->program);
-        fd = access_open_file(&as_user, path);
-    }
-    return fd;
-}
-
 /* Copies the open file `from` to the new file `path` with this owner and mode. A partial copy is
  * removed. */
 static bool copy_binary(const struct host *host, int from, const char *path,
@@ -265,7 +240,8 @@ bool install_find_external_tree(const struct host *host, const struct host_node 
 static int open_first_version(const struct host *host, const struct host_node *node,
                               struct fault *fault)
 {
-    int binary = *node->name ? open_binary(host, node) : -1;
+    char path[HOST_PATH_MAX];
+    int binary = *node->name ? node_binary_open(host, node, path) : -1;
     if (binary < 0)
         (void)fault_set(fault,
                         "%.200s: cosmovisor's folders are missing, and the node's binary was not "

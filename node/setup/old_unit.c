@@ -9,9 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/base/disk.h"
 #include "node/base/shell.h"
+#include "node/setup/access.h"
 #include "node/setup/confine.h"
 #include "node/setup/environment.h"
+#include "node/setup/node_binary.h"
 #include "node/setup/shell_words.h"
 #include "proto/base/shown.h"
 
@@ -372,6 +375,31 @@ static void explain_line(const struct service_plan *plan, const char *line, FILE
     json_decref(variables);
 }
 
+/* Prints how to make the old unit start the agent's version, unless it follows cosmovisor's link. Its
+ * own binary stays that of today. A link in its place would lead in a circle if it is the current
+ * binary itself. */
+static void print_binary_return(const struct service_plan *plan, FILE *out)
+{
+    const struct host_node *node = plan->node;
+    char path[HOST_PATH_MAX], current[HOST_PATH_MAX], folder[HOST_PATH_MAX];
+    char one[SHELL_TEXT_MAX], other[SHELL_TEXT_MAX];
+    if (node->cosmovisor || strstr(node->program, "/cosmovisor/current/"))
+        return;
+    int OPENED binary = node_binary_open(plan->host, node, path);
+    node_binary_name_current(node, current);
+    shell_quote_word(current, one);
+    if (binary < 0 || strcmp(host_split_path(path, folder), node->name) != 0 ||
+        strstr(path, "/cosmovisor/") || node_binary_is_current_file(plan->host, node, path)) {
+        fprintf(out, "    # make sure that the unit starts %s\n", one);
+        return;
+    }
+    fputs("    ", out);
+    if (*node->user && access_find_controller(plan->host, folder).uid != 0)
+        fprintf(out, "runuser -u %s -- ", shell_quote_word(node->user, other));
+    fprintf(out, "ln -sfT %s %s    # or the unit would start the version of today\n", one,
+            shell_quote_word(path, other));
+}
+
 /* Prints the commands that return the node to its old unit. The node's user controls stagger.pid,
  * so that user runs those that read it. */
 static void print_revert_commands(const struct service_plan *plan, FILE *out)
@@ -391,6 +419,7 @@ static void print_revert_commands(const struct service_plan *plan, FILE *out)
             "the agent\n",
             as_user, file);
     fprintf(out, "    %sflock %s rm %s    # once it has exited\n", as_user, file, file);
+    print_binary_return(plan, out);
     fprintf(out, "    systemctl enable --now %s\n", shell_quote_word(plan->node->unit, word));
 }
 

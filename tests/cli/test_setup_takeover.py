@@ -2,6 +2,8 @@
 
     pytest tests/cli/test_setup_takeover.py
 """
+import subprocess
+
 from tests.cli.test_setup import CONF, DROPIN, Host
 
 HOME = "/var/lib/dcl/.node"
@@ -69,3 +71,97 @@ class Takeover(Host):
                       "nightly.service runs systemctl", "chain.target has Wants=noded.service"):
             self.assertIn(words, notes)
         self.assertNotIn("unrelated", notes)
+
+
+class PlainUnit(Host):
+    """The unit starts a binary of its own, and the home has cosmovisor's folders."""
+    BINARY, TREE = "/var/lib/dcl/go/bin/noded", f"{HOME}/cosmovisor"
+    WORDS = ("--chain", "cosmos", "--runtime", "process")
+
+    def setUp(self):
+        super().setUp()
+        self.make_home(HOME)
+        self.own(HOME, "dcl")
+        self.put(self.BINARY, "#!/bin/sh\necho 3\n", 0o755)
+        self.start_by(f"{self.BINARY} start --home {HOME}")
+
+    def start_by(self, command):
+        self.unit("noded.service", f"[Service]\nUser=dcl\nExecStart={command}\n")
+
+    def add_version(self, folder, number):
+        self.put(f"{self.TREE}/{folder}/bin/noded", f"#!/bin/sh\necho {number}\n", 0o755)
+
+    def type(self, command):
+        subprocess.run(["sh", "-ec", command.replace("sudo ", "").replace(" /", f" {self.root}/").replace("'/var", f"'{self.root}/var").replace("'/etc", f"'{self.root}/etc")], check=True)
+
+    def follow_refusal(self):
+        dry, real = (self.setup_host(*self.WORDS, *more, status=1).err for more in (["--dry-run"], []))
+        self.assertEqual((dry, (self.root / CONF).exists()), (real, False))
+        self.type(real.split("`")[1])
+        self.setup_host(*self.WORDS)
+
+    def read_current(self):
+        tree = self.root / self.TREE[1:]
+        return ((tree / "current" if (tree / "current").exists() else tree / "genesis") / "bin/noded").read_text().split()[-1]
+
+    def test_folders_from_long_ago(self):
+        self.add_version("genesis", 1)
+        self.follow_refusal()
+        self.assertEqual(self.read_current(), "3")
+        self.add_version("genesis", 4)
+        self.setup_host(*self.WORDS)  # the agent has patched it since
+
+    def test_a_link_to_an_old_upgrade(self):
+        self.add_version("upgrades/v2", 2)
+        self.add_version("upgrades/v3", 3)
+        (self.root / self.TREE[1:] / "current").symlink_to("upgrades/v2")
+        self.follow_refusal()
+        self.assertEqual(self.read_current(), "3")
+
+    def test_a_script_that_finds_the_binary_by_its_path(self):
+        self.add_version("genesis", 1)
+        self.put("usr/local/bin/noded", "#!/bin/sh\necho 1\n", 0o755)
+        self.put("usr/bin/start-node", f"#!/bin/sh\nexport PATH=$HOME/go/bin:$PATH\nexec noded start --home {HOME}\n", 0o755)
+        self.start_by("/usr/bin/start-node")
+        self.follow_refusal()
+        self.assertEqual(self.read_current(), "3")
+
+    def test_a_wrapper_in_the_folders_is_only_named(self):
+        self.put(f"{self.TREE}/genesis/bin/noded", f'#!/bin/sh\nexec {self.BINARY} "$@"\n', 0o755)
+        self.assertIn(f"the agent starts {self.TREE}/current/bin/noded: check", " ".join(self.setup_host(*self.WORDS)["notes"]))
+
+    def test_the_way_back_has_the_agents_version(self):
+        said = self.run_command(self.words("--yes", *self.WORDS)).out
+        self.assertIn("a new build in the old place patches nothing", said)
+        line = next(line for line in said.splitlines() if " ln -" in line)
+        self.add_version("upgrades/v4", 4)
+        (self.root / self.TREE[1:] / "current").symlink_to("upgrades/v4")
+        self.type(line[line.index("ln -"):])
+        self.assertIn("echo 4", (self.root / self.BINARY[1:]).read_text())
+
+    def test_a_different_driver_keeps_what_is_about_the_node(self):
+        self.setup_host("--chain", "cosmos", "--signs-on", "yes", "--process-backups", "5")
+        self.setup_host(*self.WORDS)
+        self.assertEqual([self.conf().get(key) for key in ("runtime.driver", "runtime.signs_on", "process.backups")], ["process", "yes", "5"])
+
+    def list_jobs(self):
+        return [note for note in self.setup_host(*self.WORDS, "--dry-run")["notes"] if "restarts its node" in note]
+
+    def test_jobs_that_run_scripts(self):
+        self.put("root/prune.sh", '#!/bin/sh\nUNIT="noded"\nsystemctl stop "$UNIT"\nprune\nsystemctl start ${UNIT}\n', 0o755)
+        self.put("var/lib/dcl/nightly", "for one in nginx noded; do\n  sudo systemctl restart $one.service\ndone\n")
+        self.put("usr/local/bin/upkeep", "#!/bin/sh\ncd /root && ./prune.sh >>/var/log/prune 2>&1\n", 0o755)
+        self.put("root/calm.sh", '#!/bin/sh\necho "restart noded, or reboot"\n/root/calm.sh\nstagger pause --reason x --wait\nreboot\n', 0o755)
+        self.put("var/spool/cron/crontabs/root", "0 0 * * * /root/calm.sh\n1 0 * * * stagger pause --until-boot --reason x --wait && reboot\n")
+        self.assertEqual(self.list_jobs(), [])
+        self.put("var/spool/cron/crontabs/dcl", "0 0 * * * bash ~/nightly\n")
+        self.put("etc/cron.d/node", "@daily dcl sh nightly\n0 0 * * * root upkeep\n")
+        self.put("etc/cron.daily/node", "#!/bin/sh\nsystemctl stop noded\nprune\nsystemctl start noded\n", 0o755)
+        jobs = self.list_jobs()
+        self.assertEqual([sum(word in job for job in jobs) for word in ("/var/lib/dcl/nightly", "/root/prune.sh", "chmod -x")], [2, 1, 1], jobs)
+        for job in jobs:
+            self.type(job.split("`")[1].replace("# /'", "#/'"))
+        self.assertEqual(self.list_jobs(), [])
+        self.put("etc/systemd/system/timers.target.wants/upkeep.timer", "[Timer]\nOnCalendar=daily\n")
+        self.unit("upkeep.service", "[Service]\nExecStart=-/usr/local/bin/upkeep\n")
+        self.assertRegex(" ".join(self.list_jobs()), "upkeep.timer .* through /root/prune.sh")
