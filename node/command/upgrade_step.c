@@ -37,6 +37,13 @@ static int build_attempt(struct command_call *call, const char *scratch)
     return COMMAND_DONE;
 }
 
+/* Makes what was built for the attempt the node's own. Returns the exit status. */
+static int install_attempt(struct command_call *call, const char *scratch)
+{
+    const struct arguments *args = call->wishes;
+    return attempt_install(&args->attempt, scratch, &call->fault) ? COMMAND_DONE : COMMAND_FAILED;
+}
+
 /* Copies the string to `out`. Returns false if it is NULL or too long. */
 static bool copy_if_fits(const char *word, char *out, size_t room)
 {
@@ -77,7 +84,8 @@ static int run_upgrade_step(struct command_call *call)
         program_keep_root();
     if (!install)
         return command_scratch(call, build_attempt, COMMAND_FAILED);
-    return attempt_install(attempt, &call->fault) ? COMMAND_DONE : COMMAND_FAILED;
+    return roll_hash_set(attempt->agreed) ? command_scratch(call, install_attempt, COMMAND_FAILED)
+                                          : install_attempt(call, NULL);
 }
 
 /* --- the command line --- */
@@ -101,6 +109,12 @@ static bool parse_signed_option(void *at, const char *value, struct fault *fault
            fault_set(fault, "expected HEIGHT/ROUND/STEP");
 }
 
+static bool parse_hash_option(void *at, const char *value, struct fault *fault)
+{
+    return hex_decode(value, strlen(value), at, HASH_SIZE) ||
+           fault_set(fault, "expected a SHA-256");
+}
+
 static const struct command_option options[] = {
     {"plan", "HEX", "which upgrade it is", .at = offsetof(struct arguments, plan)},
     {"chain", "ID", "that the attempt makes", .at = offsetof(struct arguments, chain_id)},
@@ -113,6 +127,8 @@ static const struct command_option options[] = {
      .at = offsetof(struct arguments, attempt.programs_need_root)},
     {"fresh", NULL, "replace the attempt's data, even if the node has them",
      .at = offsetof(struct arguments, attempt.is_fresh)},
+    {"adapt", "HEX", "give the agreed genesis with this SHA-256 the version of the new program",
+     offsetof(struct arguments, attempt.agreed), .take = parse_hash_option},
     {"kind", "N", "as coord/upgrade.h numbers them", offsetof(struct arguments, kind),
      .rule = NUMBER},
     {"last", "N", "the last block before the halt", offsetof(struct arguments, last),

@@ -27,6 +27,7 @@
 #include "proto/base/encoding.h"
 #include "proto/base/input.h"
 #include "proto/base/json_file.h"
+#include "proto/base/shown.h"
 #include "node/base/marked.h"
 #include "node/backup/swap.h"
 
@@ -35,6 +36,7 @@
 #define MARK ".stagger-attempt" /* in data that were made for one */
 #define PLAN "plan"
 #define DIGESTS "digests"
+#define FIX "fix"
 #define STORE_END "-upgrade"
 #define GENESIS "genesis.json"
 #define DRAFT ".stagger-genesis"
@@ -169,13 +171,24 @@ bool attempt_read_previous_version(const char *home, const char *plan,
 
 /* Returns whether an attempt has put the data of the halt aside. Whatever is in HOME/data is then an
  * attempt's, even if a reset has removed the file MARK. */
-static bool are_halt_data_aside(const struct attempt_work *work)
+static bool has_put_data_aside(const struct attempt_work *work, const char *plan)
 {
     char path[COSMOVISOR_PATH_MAX], before[SMALL];
     snprintf(path, sizeof path, "%s/halt", work->store);
-    return read_attempt_number(work->attempt->plan, work->data) >= 0 ||
-           (read_plan_note(work->store, PLAN, work->attempt->plan, before) &&
-            access(path, F_OK) == 0);
+    return read_attempt_number(plan, work->data) >= 0 ||
+           (read_plan_note(work->store, PLAN, plan, before) && access(path, F_OK) == 0);
+}
+
+static bool are_halt_data_aside(const struct attempt_work *work)
+{
+    return has_put_data_aside(work, work->attempt->plan);
+}
+
+bool attempt_was_installed(const char *home, const char *plan)
+{
+    struct fault ignored;
+    struct attempt_work work = {.fault = &ignored};
+    return locate_upgrade_folder(home, &work) && has_put_data_aside(&work, plan);
 }
 
 /* Locks the node's data, so that no node can start on them while the returned descriptor is open.
@@ -423,30 +436,44 @@ static bool build_attempt_data(const struct attempt_work *work, const char *fold
            write_text_file(work, data, MARK, line);
 }
 
+/* Writes a note on the genesis that was built with this SHA-256, as the file `name` in `folder`. */
+static bool write_genesis_note(const struct attempt_work *work, const char *folder,
+                               const char *name, const uint8_t genesis[HASH_SIZE], const char *note)
+{
+    char whole[HEX_TEXT(HASH_SIZE)], line[SMALL];
+    hex_encode(genesis, HASH_SIZE, whole);
+    snprintf(line, sizeof line, "%s %s\n", whole, note);
+    return write_text_file(work, folder, name, line);
+}
+
 static bool write_digests(const struct attempt_work *work, const char *folder,
                           const uint8_t genesis[HASH_SIZE])
 {
     uint8_t state[HASH_SIZE];
-    char whole[HEX_TEXT(HASH_SIZE)], bare[HEX_TEXT(HASH_SIZE)], line[SMALL];
+    char bare[HEX_TEXT(HASH_SIZE)];
     if (!attempt_hash_state(work, folder, state))
         return false;
-    hex_encode(genesis, HASH_SIZE, whole);
     hex_encode(state, HASH_SIZE, bare);
-    snprintf(line, sizeof line, "%s %s\n", whole, bare);
-    return write_text_file(work, folder, DIGESTS, line);
+    return write_genesis_note(work, folder, DIGESTS, genesis, bare);
 }
 
-void attempt_read_state_digest(const char *home, uint32_t attempt, const uint8_t genesis[HASH_SIZE],
-                               uint8_t state[HASH_SIZE])
+struct attempt_genesis attempt_read_genesis(const char *home, uint32_t attempt,
+                                            const uint8_t genesis[HASH_SIZE])
 {
     struct fault ignored;
     struct attempt_work work = {.fault = &ignored};
-    char name[32], whole[HEX_TEXT(HASH_SIZE)], bare[SMALL];
-    snprintf(name, sizeof name, "%" PRIu32 "/" DIGESTS, attempt);
+    struct attempt_genesis known = {.fix = ""};
+    char folder[sizeof work.store + 16], whole[HEX_TEXT(HASH_SIZE)], note[SMALL];
+    if (!roll_hash_set(genesis) || !locate_upgrade_folder(home, &work))
+        return known;
+    snprintf(folder, sizeof folder, "%s/%" PRIu32, work.store, attempt);
     hex_encode(genesis, HASH_SIZE, whole);
-    if (!locate_upgrade_folder(home, &work) || !read_plan_note(work.store, name, whole, bare) ||
-        !hex_decode(bare, strlen(bare), state, HASH_SIZE))
-        memset(state, 0, HASH_SIZE);
+    if (!read_plan_note(folder, DIGESTS, whole, note) ||
+        !hex_decode(note, strlen(note), known.state, HASH_SIZE))
+        memset(known.state, 0, HASH_SIZE);
+    if (read_plan_note(folder, FIX, whole, note))
+        text_fit(known.fix, sizeof known.fix, "%s", note);
+    return known;
 }
 
 /* Creates the folder `part` with the attempt's data, and its genesis.json if it needs one, whose
@@ -455,8 +482,8 @@ static bool build_attempt_folder(const struct attempt_work *work, const char *pa
                                  uint8_t genesis[HASH_SIZE])
 {
     return create_owned_folder(work, part) &&
-           (work->attempt->rung.form == FORM_DATA || attempt_write_genesis(work, part, genesis)) &&
-           (work->attempt->rung.form != FORM_RETURNED || write_digests(work, part, genesis)) &&
+           (work->attempt->rung.form == FORM_DATA ||
+            (attempt_write_genesis(work, part, genesis) && write_digests(work, part, genesis))) &&
            build_attempt_data(work, part);
 }
 
@@ -542,6 +569,20 @@ static bool plan_genesis(const struct attempt_work *work, const char *folder, st
            (fsync(opened) == 0 || disk_fault(draft, work->fault));
 }
 
+/* Gives the genesis in the attempt's `folder` the version of a fixed binary, which refuses any other.
+ * The genesis comes last, so that a repetition after a crash still finds the difference. Its digests are
+ * written again, since 0.3.0 has none for it. */
+static bool adapt_genesis_to_fix(const struct attempt_work *work, const char *folder)
+{
+    const uint8_t *agreed = work->attempt->agreed;
+    char version[ATTEMPT_VERSION_MAX];
+    if (!roll_hash_set(agreed) || !attempt_needs_other_version(work, folder, version))
+        return true;
+    return write_digests(work, folder, agreed) &&
+           write_genesis_note(work, folder, FIX, agreed, version) &&
+           attempt_replace_version(work, folder, version);
+}
+
 static bool swap_attempt_in(const struct attempt_work *work)
 {
     const struct attempt *attempt = work->attempt;
@@ -549,6 +590,8 @@ static bool swap_attempt_in(const struct attempt_work *work)
     char folder[COSMOVISOR_PATH_MAX];
     bool needs_data = attempt->is_fresh || !is_attempt_installed(work);
     snprintf(folder, sizeof folder, "%s/%" PRIu32, work->store, attempt->rung.attempt);
+    if (!adapt_genesis_to_fix(work, folder))
+        return false;
     if ((!needs_data || plan_data(work, folder, &swap)) &&
         (attempt->rung.form == FORM_DATA || plan_genesis(work, folder, &swap)))
         return swap_commit(&swap, work->fault);
@@ -556,9 +599,9 @@ static bool swap_attempt_in(const struct attempt_work *work)
     return false;
 }
 
-bool attempt_install(const struct attempt *attempt, struct fault *fault)
+bool attempt_install(const struct attempt *attempt, const char *scratch, struct fault *fault)
 {
-    struct attempt_work work = {.attempt = attempt, .fault = fault};
+    struct attempt_work work = {.attempt = attempt, .scratch = scratch, .fault = fault};
     struct fault runs;
     if (!open_attempt_work(&work))
         return false;

@@ -9,7 +9,8 @@
  *         genesis.json           the chain's original genesis
  *         halt/                  the data of the halt, once an attempt has replaced them; read only
  *         0/data, genesis.json   made for attempt 0, with `export`, the state that it was made from
- *         1/digests              of a returned genesis: with the version that it names, and without
+ *         0/digests              of that genesis as it was built: with the version that it names, and without
+ *         0/fix                  the version that it names instead, since a fixed binary has come
  *
  *     attempt_make()      copies the data of the halt --> N/data
  *                         or converts the old binary's export into the next genesis or the
@@ -17,6 +18,7 @@
  *                         or, if those data end too early, downloads the genesis from other nodes
  *     attempt_install()   HOME/data --> halt;  N/data --> HOME/data;  the genesis: one change
  *                         of node/backup/swap.h, like a restore
+ *                         before that, for a fixed binary: its version --> N/genesis.json
  *
  * The runtime exchanges the binary (node/runtime/runtime.h), and says how to run the old and the
  * new one next to the node. So this is the same for all drivers. What root creates is given to
@@ -38,7 +40,8 @@
 #include "node/home/cosmovisor.h"
 #include "node/settings/settings.h"
 
-#define ATTEMPT_PLAN_MAX 65 /* with its terminator */
+#define ATTEMPT_PLAN_MAX 65     /* with its terminator */
+#define ATTEMPT_VERSION_MAX 128 /* of a genesis, likewise */
 
 struct attempt {
     char home[2048];
@@ -48,6 +51,9 @@ struct attempt {
     char **program, **next;          /* commands of the old and new binary, to make a genesis */
     bool programs_need_root;         /* as in struct runtime_beside */
     bool is_fresh; /* attempt_install() replaces the data even if they are the attempt's already */
+    /* The SHA-256 on which the agents have agreed, if `next` might be a fix to which that genesis is
+     * to be adapted; otherwise zeros. */
+    uint8_t agreed[HASH_SIZE];
     struct ladder_rung rung;
     struct height last; /* the block at which the old chain has halted */
     uint64_t time;      /* of the plan, Unix */
@@ -74,8 +80,13 @@ MUST_CHECK bool attempt_make(const struct attempt *attempt, const char *scratch,
                              uint8_t genesis[HASH_SIZE], struct fault *fault);
 
 /* Replaces HOME/data and config/genesis.json by what attempt_make() has built. Does nothing if the
- * node already runs on them, and fails if it runs on other data. */
-MUST_CHECK bool attempt_install(const struct attempt *attempt, struct fault *fault);
+ * node already runs on them, and fails if it runs on other data. With attempt->agreed, the genesis
+ * first gets the version of the new binary, which is run in `scratch`; otherwise that can be NULL. */
+MUST_CHECK bool attempt_install(const struct attempt *attempt, const char *scratch,
+                                struct fault *fault);
+
+/* Returns whether an attempt of this plan has replaced the node's data. */
+bool attempt_was_installed(const char *home, const char *plan);
 
 /* Reads from HOME/data what the node's key has signed last, and for which attempt these data
  * were made (-1 for the chain's original data). Fails if the signing state cannot be read, above
@@ -92,10 +103,15 @@ MUST_CHECK bool attempt_hide_signing_state(const char *home, struct fault *fault
 /* Gives the signing state its normal name again, before the node is started. It can be repeated. */
 MUST_CHECK bool attempt_unhide_signing_state(const char *home, struct fault *fault);
 
-/* Reads the SHA-256 that the attempt's returned genesis has without its version. It is all zero for
- * any other genesis, and for one that an earlier release has built. */
-void attempt_read_state_digest(const char *home, uint32_t attempt, const uint8_t genesis[HASH_SIZE],
-                               uint8_t state[HASH_SIZE]);
+/* What is known about an attempt's genesis, in addition to the SHA-256 with which it was built. */
+struct attempt_genesis {
+    uint8_t state[HASH_SIZE];      /* its SHA-256 without the version; zeros if none was computed */
+    char fix[ATTEMPT_VERSION_MAX]; /* the version that a fixed binary has given it, or "" */
+};
+
+/* Reads that for the attempt's genesis which was built with this SHA-256. */
+struct attempt_genesis attempt_read_genesis(const char *home, uint32_t attempt,
+                                            const uint8_t genesis[HASH_SIZE]);
 
 /* --- attempt_genesis.c --- */
 
@@ -122,5 +138,14 @@ MUST_CHECK bool attempt_write_genesis(const struct attempt_work *work, const cha
 /* Computes the SHA-256 of FOLDER/genesis.json without app_state.upgrade.version. */
 MUST_CHECK bool attempt_hash_state(const struct attempt_work *work, const char *folder,
                                    uint8_t state[HASH_SIZE]);
+
+/* Returns whether the new binary demands a different version than FOLDER/genesis.json names, and
+ * writes that to `version`. A binary that does not tell demands none. */
+bool attempt_needs_other_version(const struct attempt_work *work, const char *folder,
+                                 char version[ATTEMPT_VERSION_MAX]);
+
+/* Replaces FOLDER/genesis.json by a file that differs only in naming this version. */
+MUST_CHECK bool attempt_replace_version(const struct attempt_work *work, const char *folder,
+                                        const char *version);
 
 #endif

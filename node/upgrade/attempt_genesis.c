@@ -1,6 +1,6 @@
 /* Makes the genesis of an attempt from the state at the halt, or downloads it from a node that
  * runs it. The agents compare digests to check it, so all of them must write the same genesis as
- * the same bytes, but for the version in a returned one. */
+ * the same bytes, but for the version in a returned one, or that of a fixed binary. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -86,12 +86,39 @@ static const struct state_part *find_version(struct state *genesis)
                       "version");
 }
 
-/* Hashes the genesis at `from` with this JSON text as its version, or with none, and writes it to `to`
- * unless that is NULL. */
+/* Writes the version that the genesis names, as JSON has it between the quotation marks. Returns false
+ * if there is no genesis, or it names none. */
+static bool read_version(struct state *genesis, char version[ATTEMPT_VERSION_MAX])
+{
+    struct fault ignored;
+    size_t size = 0;
+    const struct state_part *part = genesis ? find_version(genesis) : NULL;
+    char *text = part ? state_text(genesis, part, SMALL, &size, &ignored) : NULL;
+    bool is_named = text && *text == '"' && size >= 2 && size - 2 < ATTEMPT_VERSION_MAX;
+    if (is_named)
+        snprintf(version, ATTEMPT_VERSION_MAX, "%.*s", (int)(size - 2), text + 1);
+    free(text);
+    return is_named;
+}
+
+/* Writes the version that this binary demands of a genesis. Returns false if it does not tell. */
+static bool ask_version(const struct attempt_work *work, char *const *program,
+                        char version[ATTEMPT_VERSION_MAX])
+{
+    struct state *example = open_default_genesis(work, program);
+    bool tells = read_version(example, version);
+    state_close(&example);
+    return tells;
+}
+
+/* Hashes the genesis at `from` with this version, or with none, and writes it to `to` unless that is
+ * NULL. */
 static bool write_with_version(const char *from, const char *version, const char *to,
                                uint8_t hash[HASH_SIZE], struct fault *fault)
 {
-    const struct edit edit = {"app_state.upgrade.version", version};
+    char text[ATTEMPT_VERSION_MAX + 2];
+    snprintf(text, sizeof text, "\"%s\"", version ? version : "");
+    const struct edit edit = {"app_state.upgrade.version", version ? text : NULL};
     struct state *genesis = state_open(from, fault);
     struct output *output = genesis ? output_begin(to, fault) : NULL;
     const struct state_sink sink = output_get_sink(output);
@@ -109,6 +136,30 @@ bool attempt_hash_state(const struct attempt_work *work, const char *folder,
     char path[COSMOVISOR_PATH_MAX];
     snprintf(path, sizeof path, "%.3000s/genesis.json", folder);
     return write_with_version(path, NULL, NULL, state, work->fault);
+}
+
+bool attempt_needs_other_version(const struct attempt_work *work, const char *folder,
+                                 char version[ATTEMPT_VERSION_MAX])
+{
+    char path[COSMOVISOR_PATH_MAX], named[ATTEMPT_VERSION_MAX];
+    if (!work->attempt->next || !attempt_set_owner(work, work->scratch) ||
+        !ask_version(work, work->attempt->next, version))
+        return false;
+    snprintf(path, sizeof path, "%.3000s/genesis.json", folder);
+    struct state *genesis = state_open(path, work->fault);
+    bool differs = read_version(genesis, named) && strcmp(named, version) != 0;
+    state_close(&genesis);
+    return differs;
+}
+
+bool attempt_replace_version(const struct attempt_work *work, const char *folder,
+                             const char *version)
+{
+    char path[COSMOVISOR_PATH_MAX];
+    uint8_t unused[HASH_SIZE];
+    snprintf(path, sizeof path, "%.3000s/genesis.json", folder);
+    return write_with_version(path, version, path, unused, work->fault) &&
+           attempt_set_owner(work, path);
 }
 
 /* Writes a genesis to `path`, and its SHA-256 to `genesis`. With `rollback`, it converts the export
@@ -260,14 +311,9 @@ static bool fetch_genesis_from_node(const struct attempt_work *work, struct sess
 static bool adopt_returned_genesis(const struct attempt_work *work, const char *path,
                                    uint8_t genesis[HASH_SIZE])
 {
-    size_t size;
-    struct state *example = open_default_genesis(work, work->attempt->program);
-    const struct state_part *part = example ? find_version(example) : NULL;
-    char *version = part ? state_text(example, part, SMALL, &size, work->fault) : NULL;
-    bool good = !version || write_with_version(path, version, path, genesis, work->fault);
-    free(version);
-    state_close(&example);
-    return good;
+    char version[ATTEMPT_VERSION_MAX];
+    return !ask_version(work, work->attempt->program, version) ||
+           write_with_version(path, version, path, genesis, work->fault);
 }
 
 /* Tries each node until one provides the attempt's genesis. The fault says both why it was

@@ -118,18 +118,6 @@ static void on_deadline(void *owner)
     dispatch_event(owner, (struct ladder_event){.kind = LADDER_TIME});
 }
 
-/* Returns the later one of `own` and the agent's copy of the signing state under this chain id. The
- * node's file can have been reset during an attempt. */
-static struct ladder_signed raise_to_copy(const struct guard_signing *signing, const char *chain_id,
-                                          struct ladder_signed own)
-{
-    const struct signing_point point = signing->copy.point;
-    const struct ladder_signed copy = {height_at(point.height), point.round, point.step};
-    char copys_id[CHAIN_ID_MAX];
-    signing_owner_get_chain_id(&signing->owner, copys_id);
-    return strcmp(copys_id, chain_id) == 0 && ladder_signed_after(copy, own) ? copy : own;
-}
-
 /* Reads what the validator has signed last, and passes it to the state machine. */
 static void report_signing_state(struct halt *halt)
 {
@@ -144,9 +132,8 @@ static void report_signing_state(struct halt *halt)
     event.signing.known = attempt_read_signing_state(halt->home, plan, &attempt, &own, &fault);
     if (event.signing.known) {
         bool has_new_id = attempt == 0 && m->plan.kind == LADDER_FORK_ID;
-        event.signing.own[has_new_id] =
-            raise_to_copy(&halt->agent->guard.signing,
-                          has_new_id ? halt->kept.chain_id : halt->agent->self.chain_id, own);
+        event.signing.own[has_new_id] = halt_raise_to_copy(
+            halt, has_new_id ? halt->kept.chain_id : halt->agent->self.chain_id, own);
     } else {
         agent_say(halt->agent, LEVEL_UNUSUAL, "%s", fault.text);
     }

@@ -91,6 +91,8 @@ struct halt {
     void (*event)(struct halt *halt, struct ladder_event event); /* passes an event to halt.c */
     struct halt_voters voters;
     struct statement built; /* attempt, genesis and state of the latest build */
+    char fix
+        [ATTEMPT_VERSION_MAX]; /* the version that a fixed binary has given that genesis, or "" */
     struct halt_rehearsal rehearsal;
     struct halt_checksum announced;
     struct halt_steps work;
@@ -170,6 +172,14 @@ void halt_steps_ask(struct halt *halt, enum owner_goal goal, const struct ladder
 /* Returns whether the node has been launched for an attempt, or is being started for it. */
 bool halt_is_launched(const struct halt *halt);
 
+/* Returns the later one of `own` and the agent's copy of the signing state under this chain id. The
+ * node's file can have been reset during an attempt. */
+struct ladder_signed halt_raise_to_copy(const struct halt *halt, const char *chain_id,
+                                        struct ladder_signed own);
+/* Returns a sentence on why `retry` cannot give the genesis of a fork without a block the version of a
+ * fixed binary, or "" if it can or need not. */
+const char *halt_explain_kept_genesis(const struct halt *halt);
+
 /* These do for an attempt what the functions of steps.h say. */
 void halt_steps_add_sight(const struct halt *halt, struct owner_sight *sight);
 MUST_CHECK bool halt_steps_prepare(struct halt *halt, struct node_step *step, struct fault *fault);
@@ -187,7 +197,8 @@ MUST_CHECK bool voters_replace(struct halt *halt, struct journal_voter *voters, 
 /* Copies each validator's latest gossip record into halt->voters.roll, the table from which the
  * state machine sums voting power. */
 void voters_read_gossip(struct halt *halt);
-/* Does the same after this node has built that genesis, which can make those of others the same. */
+/* Does the same after this node has built or adapted that genesis, which can make those of others
+ * the same. */
 void voters_note_genesis(struct halt *halt, uint32_t attempt, const uint8_t genesis[HASH_SIZE]);
 /* Appends the validators that count in the upgrade to the journal, unless it has this list
  * already. */

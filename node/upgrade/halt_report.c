@@ -246,7 +246,8 @@ bool halt_is_ready(const struct halt *halt)
 }
 
 /* Builds what this agent's gossip record says about the upgrade. Before the halt that includes
- * what is missing. */
+ * what is missing. The new version's genesis is agreed on as a whole, since that shows a wrong binary.
+ * Its digest without the version is told only after a fix, for hosts that come with that fix. */
 static struct statement build_own_statement(const struct halt *halt)
 {
     const struct next_binary *program = halt->program;
@@ -264,7 +265,9 @@ static struct statement build_own_statement(const struct halt *halt)
         statement.missing = (uint8_t)missing;
     if (digest && halt->core.memory.attempt == 0)
         memcpy(statement.program, digest, sizeof statement.program);
-    if (memcmp(statement.words.genesis, halt->built.words.genesis, HASH_SIZE) == 0)
+    bool takes_any_version = halt_get_attempt(halt).form == FORM_RETURNED || *halt->fix;
+    if (takes_any_version &&
+        memcmp(statement.words.genesis, halt->built.words.genesis, HASH_SIZE) == 0)
         memcpy(statement.state, halt->built.state, HASH_SIZE);
     return statement;
 }

@@ -4,7 +4,8 @@
  *     OWNER_STOP       until the agent's START the node has no signing state
  *     OWNER_BUILD      `stagger upgrade step make` builds data and genesis next to the node's,
  *                      between hooks.pre_export and hooks.post_export
- *     OWNER_PUT_DATA   `stagger upgrade step install` makes them the node's
+ *     OWNER_PUT_DATA   `stagger upgrade step install` makes them the node's; after `retry` it adapts
+ *                      the genesis to a fixed binary
  *     OWNER_INSTALL    the journal records it, to do it only once */
 #include <inttypes.h>
 #include <string.h>
@@ -15,6 +16,22 @@
 #include "proto/base/encoding.h"
 
 #define STEP_MS (INT64_C(13) * 3600 * 1000) /* longer than the program's export may take */
+
+struct plan_id {
+    char text[HEX_TEXT(HASH_SIZE)];
+};
+
+static struct plan_id format_plan_id(const struct halt *halt)
+{
+    struct plan_id id;
+    hex_encode(halt->core.memory.plan.id, HASH_SIZE, id.text);
+    return id;
+}
+
+static const char *get_chain_id(const struct halt *halt, const struct ladder_rung *attempt)
+{
+    return attempt->new_id ? halt->kept.chain_id : halt->agent->self.chain_id;
+}
 
 void halt_steps_ask(struct halt *halt, enum owner_goal goal, const struct ladder_effect *wish)
 {
@@ -44,6 +61,52 @@ void halt_steps_add_sight(const struct halt *halt, struct owner_sight *sight)
         sight->ladder = is_launched ? OWNER_LADDER_LAUNCHED : OWNER_LADDER_HOLDS;
     sight->is_return = !attempt->new_program;
     sight->has_attempts_version = halt->kept.placed == attempt->attempt + 1;
+}
+
+/* --- what the validator has signed --- */
+
+struct ladder_signed halt_raise_to_copy(const struct halt *halt, const char *chain_id,
+                                        struct ladder_signed own)
+{
+    const struct guard_signing *signing = &halt->agent->guard.signing;
+    const struct signing_point point = signing->copy.point;
+    const struct ladder_signed copy = {height_at(point.height), point.round, point.step};
+    char copys_id[CHAIN_ID_MAX];
+    signing_owner_get_chain_id(&signing->owner, copys_id);
+    return strcmp(copys_id, chain_id) == 0 && ladder_signed_after(copy, own) ? copy : own;
+}
+
+/* Returns whether the node's signing state can be read, and has no vote of this attempt. Under a new
+ * id any height could be such a vote, so the signature has to name it. */
+static bool shows_no_vote(const struct halt *halt, const struct ladder_rung *attempt)
+{
+    struct ladder_signed own;
+    int made_for;
+    return attempt_read_signing_state(halt->home, format_plan_id(halt).text, &made_for, &own,
+                                      NULL) &&
+           (own.height.n < attempt->first.n ||
+            (attempt->new_id && !attempt_has_signed_on(halt->home, halt->kept.chain_id)));
+}
+
+/* Returns whether neither the node's file, the journal nor the agent's copy has a vote of this attempt. */
+static bool has_signed_nothing(const struct halt *halt, const struct ladder_rung *attempt)
+{
+    const struct ladder_signed known = halt_raise_to_copy(halt, get_chain_id(halt, attempt),
+                                                          halt->core.memory.own[attempt->new_id]);
+    return known.height.n < attempt->first.n && shows_no_vote(halt, attempt);
+}
+
+const char *halt_explain_kept_genesis(const struct halt *halt)
+{
+    const struct ladder_memory *m = &halt->core.memory;
+    const struct ladder_rung attempt = halt_get_attempt(halt);
+    if (attempt.form != FORM_UPDATED || !m->launched || m->seen.n > 0 ||
+        has_signed_nothing(halt, &attempt))
+        return "";
+    return m->blind ? "the remote signer might have signed in this attempt, so the genesis keeps "
+                      "its version, and a fix must accept that"
+                    : "this validator has signed in this attempt, so the genesis keeps its "
+                      "version, and a fix must accept that";
 }
 
 /* --- data and genesis --- */
@@ -81,9 +144,7 @@ static void on_data_command_ended(void *owner, bool ok, const char *text)
 /* Writes the version to which a rollback returns to `before`. */
 static void get_previous_version(const struct halt *halt, char before[RUNTIME_TARGET_MAX])
 {
-    char plan[HEX_TEXT(HASH_SIZE)];
-    hex_encode(halt->core.memory.plan.id, HASH_SIZE, plan);
-    if (!attempt_read_previous_version(halt->home, plan, before))
+    if (!attempt_read_previous_version(halt->home, format_plan_id(halt).text, before))
         snprintf(before, RUNTIME_TARGET_MAX, "%s", runtime_way_back(halt->agent->runtime));
 }
 
@@ -106,8 +167,6 @@ static bool add_binary_arguments(const struct halt *halt, const char *before, st
     const struct halt_steps *work = &halt->work;
     const struct ladder_rung *attempt = &work->wish.node.rung;
     struct runtime_beside old, new;
-    if (!is_building(halt))
-        return true;
     if (attempt->new_program && !find_new_binary(halt, &new, fault))
         return false;
     if (attempt->form == FORM_DATA)
@@ -124,19 +183,35 @@ static bool add_binary_arguments(const struct halt *halt, const char *before, st
 
 /* Returns whether the attempt's data are made again before a binary gets them, since an earlier one or a
  * snapshot can have changed them. Votes that the network might still need exist only in these data,
- * and keep them. Under a new id any height could be such a vote, so the signature has to name it. */
-static bool needs_fresh_data(const struct halt *halt, const char *plan)
+ * and keep them. */
+static bool needs_fresh_data(const struct halt *halt)
 {
     const struct ladder_rung *attempt = &halt->work.wish.node.rung;
-    struct ladder_signed own;
-    int made_for;
     if (halt->kept.placed == attempt->attempt + 1 || halt->core.memory.state == LADDER_PROVEN)
         return false;
     return (halt->core.memory.over &&
             halt->core.memory.seen.n < attempt->first.n + halt->policy.trial) ||
-           (attempt_read_signing_state(halt->home, plan, &made_for, &own, NULL) &&
-            (own.height.n < attempt->first.n ||
-             (attempt->new_id && !attempt_has_signed_on(halt->home, halt->kept.chain_id))));
+           shows_no_vote(halt, attempt);
+}
+
+/* Lets the step adapt the agreed genesis to the new binary, if the operator has the attempt repeated
+ * and its validator has signed nothing in it. The first launch takes the genesis as it was agreed. A
+ * binary that cannot be run fails in its own step. */
+static void add_fix_arguments(const struct halt *halt, struct argv *words)
+{
+    const struct ladder_rung *attempt = &halt->work.wish.node.rung;
+    char agreed[HEX_TEXT(HASH_SIZE)];
+    struct runtime_beside fix;
+    struct fault ignored;
+    if (attempt->form != FORM_UPDATED || !has_signed_nothing(halt, attempt) ||
+        !attempt_was_installed(halt->home, format_plan_id(halt).text) ||
+        !runtime_beside(halt->agent->runtime, halt->kept.name, &fix, &ignored))
+        return;
+    hex_encode(halt->core.memory.genesis, HASH_SIZE, agreed);
+    argv_add(words, "--adapt=%s", agreed);
+    argv_add(words, "--next=%s", fix.command);
+    if (fix.needs_root)
+        argv_add(words, "--programs-need-root");
 }
 
 /* Builds the command line of `stagger upgrade step`. */
@@ -146,15 +221,13 @@ static bool build_step_arguments(const struct halt *halt, struct argv *words, st
     const struct ladder_rung *attempt = &halt->work.wish.node.rung;
     const struct ladder_signed *own = &halt->work.wish.node.own;
     const char *ca_file = settings_text(halt->agent->settings, SETTING_CHAIN_CA_FILE);
-    char plan[HEX_TEXT(HASH_SIZE)], before[RUNTIME_TARGET_MAX];
-    hex_encode(m->plan.id, HASH_SIZE, plan);
+    char before[RUNTIME_TARGET_MAX];
     get_previous_version(halt, before);
     argv_add_own_command(words, "upgrade", "step");
     argv_add(words, is_building(halt) ? "make" : "install");
     argv_add(words, "--process-home=%s", halt->home);
-    argv_add(words, "--plan=%s", plan);
-    argv_add(words, "--chain=%s",
-             attempt->new_id ? halt->kept.chain_id : halt->agent->self.chain_id);
+    argv_add(words, "--plan=%s", format_plan_id(halt).text);
+    argv_add(words, "--chain=%s", get_chain_id(halt, attempt));
     argv_add(words, "--kind=%d", (int)m->plan.kind);
     argv_add(words, "--last=%" PRIu64, m->last.n);
     argv_add(words, "--attempt=%" PRIu32, attempt->attempt);
@@ -164,9 +237,13 @@ static bool build_step_arguments(const struct halt *halt, struct argv *words, st
     argv_add(words, "--signed=%" PRIu64 "/%" PRIu32 "/%" PRIu32, own->height.n, own->round,
              own->step);
     argv_add(words, "--before=%s", before);
-    if (!is_building(halt) && needs_fresh_data(halt, plan))
+    if (is_building(halt))
+        return add_binary_arguments(halt, before, words, fault);
+    if (needs_fresh_data(halt)) {
         argv_add(words, "--fresh");
-    return add_binary_arguments(halt, before, words, fault);
+        add_fix_arguments(halt, words);
+    }
+    return true;
 }
 
 /* Writes STAGGER_CHAIN_OTHERS: the nodes that can provide the genesis if this node's data end
@@ -259,9 +336,25 @@ static void record_binary_installed(struct halt *halt)
         halt->kept.placed = 0;
 }
 
+/* Tells the operator and the other agents if the genesis has got the version of a fixed binary. */
+static void report_fix(struct halt *halt)
+{
+    char before[sizeof halt->fix];
+    memcpy(before, halt->fix, sizeof before);
+    voters_note_genesis(halt, halt->core.memory.attempt, halt->core.memory.genesis);
+    if (strcmp(before, halt->fix) == 0)
+        return;
+    agent_say(halt->agent, LEVEL_INFO,
+              "upgrade %.60s: the genesis now has the version of the fixed binary, %s",
+              halt->kept.name, halt->fix);
+    halt->agent->callbacks.announce(halt->agent);
+}
+
 bool halt_steps_note(struct halt *halt, enum owner_step step)
 {
     struct fault fault;
+    if (step == OWNER_PUT_DATA && halt_get_attempt(halt).form == FORM_UPDATED)
+        report_fix(halt);
     if (step == OWNER_INSTALL) { /* once: then the mempool's size is the operator's again */
         reopen_set_mempool_for_launch(halt, &halt->work.served);
         record_binary_installed(halt);

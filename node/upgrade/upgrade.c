@@ -153,7 +153,9 @@ static const char *dispatch_operator_command(struct agent *agent, enum ladder_co
     const struct ladder_memory *m = &halt->core.memory;
     if (command == LADDER_RETRY) {
         if (halt->kept.placed == m->attempt + 1)
-            halt->kept.placed = 0; /* there may be another program */
+            halt->kept.placed = 0;                  /* there may be another program */
+        if (ready_get_digest(halt->program->ready)) /* the others are told which file it is */
+            next_binary_prepare(agent, halt->kept.name, NULL);
         halt_lend_node(halt);
     }
     halt->event(halt, (struct ladder_event){.kind = LADDER_OPERATOR, .command = command});
@@ -224,6 +226,10 @@ json_t *upgrade_command(struct agent *agent, const char *word)
         return json_refusal(COMMAND_REFUSED, "too-late", "%s", why);
     json_t *now = upgrade_json(agent);
     json_t *answer = json_pack("{s:b, s:O*}", "ok", 1, "text", json_object_get(now, "text"));
+    const char *kept =
+        strcmp(word, "retry") == 0 ? halt_explain_kept_genesis(&agent->upgrade->halt) : "";
+    if (*kept)
+        json_set(answer, "text", json_sprintf("%s; %s", in_text(now, "text"), kept));
     json_decref(now);
     return answer;
 }

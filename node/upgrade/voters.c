@@ -43,10 +43,11 @@ void voters_read_gossip(struct halt *halt)
 
 void voters_note_genesis(struct halt *halt, uint32_t attempt, const uint8_t genesis[HASH_SIZE])
 {
+    const struct attempt_genesis known = attempt_read_genesis(halt->home, attempt, genesis);
     halt->built = (struct statement){.words.attempt = attempt};
     memcpy(halt->built.words.genesis, genesis, HASH_SIZE);
-    if (roll_hash_set(genesis))
-        attempt_read_state_digest(halt->home, attempt, genesis, halt->built.state);
+    memcpy(halt->built.state, known.state, HASH_SIZE);
+    memcpy(halt->fix, known.fix, sizeof halt->fix);
     voters_read_gossip(halt);
 }
 

@@ -3,6 +3,7 @@ import random
 
 from .networks.story import (
     FIRST_SEED,
+    draw_fixed_fork_story,
     draw_missed_vote_story,
     draw_mixed_return_story,
     draw_network_story,
@@ -16,7 +17,7 @@ from .story import SUBJECTS, Story, draw_general_story, draw_mishap_story, draw_
 
 PAIR_SEEDS = range(3001, 3301)
 FIXED_NETWORKS = {3407: draw_missed_vote_story, 3408: draw_missed_vote_story, 3409: draw_mixed_return_story, 3410: draw_overtaken_plan_story,
-                  3413: draw_volume_binary_story}
+                  3413: draw_volume_binary_story} | dict.fromkeys(range(3431, 3434), draw_fixed_fork_story)
 NETWORK_SEEDS = range(FIRST_SEED, 100000)
 ANY_SUBJECT_SEEDS = range(1000001, 2000001)
 MISHAP_SEEDS = (range(3501, 3621), range(2000001, 3000001))

@@ -180,6 +180,56 @@ class Step(unittest.TestCase):
         self.done("install", FORK_ID, 0, "0/0/0", "new-1")
         self.assertEqual((self.genesis()["chain_id"], json.loads(original.read_text())), ("new-1", OLD))
 
+    def launch_fork(self) -> str:
+        """Builds and installs a fork that keeps the id, and returns the step that adapts its genesis. The old version cannot export again."""
+        agreed = self.done("make", FORK, 0, f"{LAST}/0/3").split()[1]
+        self.done("install", FORK, 0, f"{LAST}/0/3")
+        self.binary("genesis").write_text("#!/bin/sh\nexit 9\n")
+        return f"install --fresh --adapt={agreed}"
+
+    def bring_fix(self, version: str) -> None:
+        self.binary("upgrades/v2").write_text(PROGRAM.replace("\ncase", f"\nversion={version}\ncase").replace('"coins":"0"', '"coins":"0","new":1'))
+
+    def test_a_fix_changes_only_the_version(self) -> None:
+        adapt, path = self.launch_fork(), self.home / "config/genesis.json"
+        agreed = path.read_text()
+        signature = json.dumps({"height": str(LAST), "round": 2, "step": 3})
+        (self.home / "data" / HELD).write_text(signature)
+        for version in ("v2.1", "v2.1", "v2.2", "v2"):
+            self.bring_fix(version)
+            (self.home / "data/state.db").write_text("the genesis of the previous start")
+            self.done(adapt, FORK, 0, f"{LAST}/0/3")
+            self.done("install", FORK, 0, f"{LAST}/0/3")  # as before each further start
+            self.assertEqual(path.read_text(), agreed.replace('"version":"v2"', f'"version":"{version}"'))
+            self.assertEqual((self.signed(), (self.home / "data/state.db").exists()), ((LAST, 2, 3), False))
+
+    def test_the_genesis_stays_without_a_new_version(self) -> None:
+        adapt = self.launch_fork()
+        agreed = self.genesis()
+        self.bring_fix("v2.1")
+        self.done("install --fresh", FORK, 0, f"{LAST}/0/3")  # the validator has signed
+        for program in (PROGRAM + "# the same version\n", "#!/bin/sh\nexit 1\n"):
+            self.binary("upgrades/v2").write_text(program)
+            self.done(adapt, FORK, 0, f"{LAST}/0/3")
+        self.assertEqual((self.genesis(), (self.home / "data-upgrade/0/fix").exists()), (agreed, False))
+
+    def test_a_fix_after_an_earlier_release_and_before_a_return(self) -> None:
+        """0.3.0 wrote no digests for this genesis. The file to which the operator's link points is not written."""
+        adapt, digests, path = self.launch_fork(), self.home / "data-upgrade/0/digests", self.home / "config/genesis.json"
+        known, agreed, linked = digests.read_text(), path.read_text(), self.home / "linked.json"
+        digests.unlink()
+        path.unlink()
+        linked.write_text(agreed)
+        path.symlink_to(linked)
+        self.bring_fix("v2.1")
+        self.done(adapt, FORK, 0, f"{LAST}/0/3")
+        self.assertEqual((self.genesis()["app_state"]["upgrade"]["version"], digests.read_text(), linked.read_text()), ("v2.1", known, agreed))
+        self.binary("genesis").write_text(PROGRAM)
+        for what in ("make", "install"):
+            self.done(what, FORK, 1, f"{LAST}/0/3")
+        state = self.genesis()["app_state"]
+        self.assertEqual((state["upgrade"]["version"], state["bank"]), ("genesis", {"coins": "17"}))
+
     def test_data_that_end_early(self) -> None:
         """The genesis then comes from a node that runs it, and has the same digest however that node formats it."""
         for kind, attempt, chain in ((FORK_ID, 0, "new-1"), (FORK, 0, "old-1"), (FORK_ID, 1, "old-1")):

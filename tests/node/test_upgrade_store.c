@@ -449,6 +449,64 @@ static void commands_are_refused_after_attempt_ends(void **state)
     expect_command_answer("retry", COMMAND_REFUSED, "the upgrade is over");
 }
 
+/* --- a fixed binary --- */
+
+static void write_home_file(const char *name, const char *text)
+{
+    char path[sizeof agent->upgrade->halt.home + 64];
+    snprintf(path, sizeof path, "%s/%s", agent->upgrade->halt.home, name);
+    FILE *file = fopen(path, "w");
+    assert_non_null(file);
+    assert_true(fputs(text, file) >= 0 && fclose(file) == 0);
+}
+
+static void retry_says_when_the_genesis_keeps_its_version(void **state)
+{
+    (void)state;
+    struct halt *halt = &agent->upgrade->halt;
+    struct ladder_memory *m = enter_upgrade_state(LADDER_LAUNCHED, 0);
+    char home[] = "upgrade-home-XXXXXX", command[120];
+    (void)attach_chain();
+    m->plan.kind = LADDER_FORK;
+    assert_non_null(mkdtemp(home));
+    snprintf(halt->home, sizeof halt->home, "%s", home);
+    snprintf(command, sizeof command, "mkdir %s/config %s/data", home, home);
+    assert_int_equal(system(command), 0); /* NOLINT(cert-env33-c): a folder of our own */
+    write_home_file("data/priv_validator_state.json",
+                    "{\"height\":\"100\",\"round\":0,\"step\":3}");
+    assert_string_equal(halt_explain_kept_genesis(halt), "");
+    m->own[0].height = height_at(101); /* the file has been reset since */
+    expect_command_answer("retry", 0, "this validator has signed in this attempt");
+    m->own[0].height = height_at(100);
+    write_home_file("data/priv_validator_state.json",
+                    "{\"height\":\"101\",\"round\":0,\"step\":2}");
+    expect_command_answer("retry", 0, "this validator has signed in this attempt");
+    write_home_file("data/priv_validator_state.json", "{\"height\":\"0\",\"round\":0,\"step\":0}");
+    write_home_file("config/config.toml", "priv_validator_laddr = \"unix://signer\"\n");
+    m->blind = true;
+    expect_command_answer("retry", 0, "the remote signer might have signed");
+    m->seen = height_at(101); /* a node with blocks does not read the genesis again */
+    assert_string_equal(halt_explain_kept_genesis(halt), "");
+    snprintf(command, sizeof command, "rm -r %s", home);
+    assert_int_equal(system(command), 0); /* NOLINT(cert-env33-c) */
+}
+
+/* A host with a wrong binary must not take the agreed genesis for its own. */
+static void a_forks_genesis_counts_without_its_version_only_after_a_fix(void **state)
+{
+    (void)state;
+    struct halt *halt = &agent->upgrade->halt;
+    struct ladder_memory *m = enter_upgrade_state(LADDER_LAUNCHED, 0);
+    m->plan.kind = LADDER_FORK;
+    m->genesis[0] = halt->built.words.genesis[0] = 1;
+    halt->built.state[0] = 2;
+    assert_false(roll_hash_set(halt_summarize(agent).statement.state));
+    snprintf(halt->fix, sizeof halt->fix, "v2.1");
+    const struct statement statement = halt_summarize(agent).statement;
+    assert_int_equal(statement.state[0], 2);
+    assert_int_equal(statement.words.genesis[0], 1);
+}
+
 /* --- transactions during the trial --- */
 
 /* Writes a config.toml with this [mempool] size into the home. */
@@ -538,6 +596,10 @@ int main(void)
                                         tear_down_agent),
         cmocka_unit_test_setup_teardown(commands_are_refused_after_attempt_ends, set_up_agent,
                                         tear_down_agent),
+        cmocka_unit_test_setup_teardown(retry_says_when_the_genesis_keeps_its_version, set_up_agent,
+                                        tear_down_agent),
+        cmocka_unit_test_setup_teardown(a_forks_genesis_counts_without_its_version_only_after_a_fix,
+                                        set_up_agent, tear_down_agent),
         cmocka_unit_test_setup_teardown(mempool_is_closed_during_trial, set_up_agent,
                                         tear_down_agent),
     };

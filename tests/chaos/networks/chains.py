@@ -108,7 +108,7 @@ class Chains:
         if block.height != (upgrade.last_height + 1 if is_old_chain else genesis.first_height) + TRIAL_BLOCKS:
             return
         upgrade.final_chains.append(block.chain)
-        upgrade.final_at, upgrade.has_passed = now(), is_old_chain or genesis.software == upgrade.software
+        upgrade.final_at, upgrade.has_passed = now(), is_old_chain or genesis.software in upgrade.versions
         self.recorder.log("chain", f"block {block.height} makes the {'new' if upgrade.has_passed else 'old'} version final")
 
     def note_halt(self, software: str) -> None:

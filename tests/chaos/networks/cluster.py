@@ -78,7 +78,7 @@ class Cluster:
         """Returns the software with which a sensible operator would run a node now."""
         needed = FIRST_SOFTWARE
         for upgrade in self.history.upgrades:
-            is_abandoned = self.history.present_chain != upgrade.chain and self.chains.present.genesis.software != upgrade.software
+            is_abandoned = self.history.present_chain != upgrade.chain and self.chains.present.genesis.software not in upgrade.versions
             if upgrade.has_passed or (upgrade.is_open and not is_abandoned):
-                needed = upgrade.software
+                needed = upgrade.versions[-1]
         return needed

@@ -40,6 +40,11 @@ class Upgrade:
     final_at: float = FOREVER
     final_chains: list[str] = field(default_factory=list)  # that have got the block that proves an attempt
     has_passed: bool = False  # the attempt that has become final is that of the new version
+    fix: str = ""  # the version that all operators have brought for it during the halt
+
+    @property
+    def versions(self) -> tuple[str, ...]:
+        return (self.software, self.fix) if self.fix else (self.software,)
 
     @property
     def is_open(self) -> bool:
@@ -93,7 +98,7 @@ class NetworkHistory(History):
     ending_began_at: float = FOREVER  # until then no person has helped
 
     def find_era(self, software: str) -> int:
-        return next((upgrade.era for upgrade in self.upgrades if upgrade.software == software), 0)
+        return next((upgrade.era for upgrade in self.upgrades if software in upgrade.versions), 0)
 
     def find_open_upgrade(self) -> Upgrade | None:
         return next((upgrade for upgrade in self.upgrades if upgrade.is_open), None)

@@ -120,7 +120,7 @@ class NetworkHost(Host):
         return self.add_version(f"{software}.{len(self.history.versions)}" if self.history.versions else software, software, drawn)
 
     def rank_software(self, software: str) -> int:
-        return int(software.rpartition(".")[2])
+        return int(software.split(".")[2])
 
     # --- during the story ---
 

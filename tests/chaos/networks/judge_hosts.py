@@ -154,7 +154,7 @@ def check_verdicts(history: NetworkHistory, host: HostRecord) -> Violations:
     for upgrade in (upgrade for upgrade in history.upgrades if host.verdicts.get(upgrade.software) == "pass"):
         if upgrade.kind in HALTING_KINDS and not upgrade.has_passed:
             yield Violation(history.ended_at, "PASS for an upgrade that has not become final", upgrade.software)
-        elif not any(run.version.software == upgrade.software for run in host.history.runs):
+        elif not any(run.version.software in upgrade.versions for run in host.history.runs):
             yield Violation(history.ended_at, "PASS for a version that has never run on the host", upgrade.software)
 
 

@@ -53,7 +53,8 @@ def has_common_build(history: NetworkHistory, host: HostRecord, upgrade: Upgrade
     signs = any(block.signed for block in host.history.find_blocks(upgrade.halted_at - MOVING_S, upgrade.halted_at))
     so_far = [one for one in history.upgrades
               if one.is_scheduled and one.planned_at <= upgrade.planned_at and not (one.kind == "rolling" and signs)]
-    return all((version := host.history.versions.get(one.software)) and version.behaviour == one.behaviour for one in so_far)
+    return all((version := host.history.versions.get(one.fix) or host.history.versions.get(one.software)) and
+               version.behaviour == one.behaviour for one in so_far)
 
 
 def is_return_due(history: NetworkHistory, hosts: list[HostRecord], upgrade: Upgrade) -> bool:
@@ -110,6 +111,8 @@ def check_network_returns(history: NetworkHistory) -> Violations:
             side = "a version that works" if BEHAVIOURS[upgrade.behaviour].works else "a version that fails"
             excuses = excuse_wait_for_help(history, counted) if is_due else tuple(name for host in ready for name in excuse_host(history, host, upgrade))
             yield Violation(at, f"the network stays halted after {side}", describe_status(stuck, at), excuses)
+        if upgrade.fix and BEHAVIOURS[upgrade.behaviour].works and upgrade.final_at < FOREVER and not upgrade.has_passed:
+            yield Violation(upgrade.final_at, "the network has returned in spite of a fixed binary", upgrade.fix)
         if upgrade.final_at == FOREVER or not is_due:
             return
         if upgrade is history.upgrades[-1]:

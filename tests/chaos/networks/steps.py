@@ -5,11 +5,12 @@ from typing import Any
 
 from ..history import FOREVER, Event, Period
 from ..host.disks import HOME, format_signing_state
+from ..host.driver_command import VERSIONS
 from ..host.driver_docker import make_id
 from ..host.host import wait_until
 from ..machine.clock import EPOCH_S, now
 from ..network import BASE_PORT, BLOCK_S, DEVNET, FOLDER, format_url
-from ..steps import STEPS, StepKind, crash_host
+from ..steps import STEPS, StepKind, crash_host, kill_at_work
 from ..votes import SCHEDULING_S
 from .cluster import Cluster
 from .history import FIRST_SOFTWARE, HALTING_KINDS, Upgrade
@@ -59,29 +60,30 @@ async def vote_for_plan(cluster: Cluster, upgrade: Upgrade, absent: int | None) 
     return all(votes)
 
 
-async def prepare_host(host: NetworkHost, upgrade: Upgrade, version: Drawn) -> None:
-    """UPGRADE.md, "The new version". The operator repeats what an accident has interrupted."""
-    async def insist(line: str) -> bool:
-        for _ in range(4):
-            if (await host.type(line)).status == 0:
-                return True
-            await asyncio.sleep(15)
-        return False
+async def insist(host: NetworkHost, line: str) -> None:
+    """The operator repeats what an accident has interrupted."""
+    for _ in range(4):
+        if (await host.type(line)).status == 0:
+            return
+        await asyncio.sleep(15)
 
+
+async def prepare_host(host: NetworkHost, upgrade: Upgrade, version: Drawn) -> None:
+    """UPGRADE.md, "The new version"."""
     new = host.add_version(upgrade.software, upgrade.software, version)
     host.recorder.note(Event.UPGRADE_PLANNED, f"{upgrade.kind} to {upgrade.software}")
     await wait_until(lambda: host.is_up, FINAL_S)
     option = host.offer(new)
     host.history.targets[upgrade.software] = new.name
     if option:
-        await insist(f"stagger upgrade prepare --name {upgrade.software} {option}")
+        await insist(host, f"stagger upgrade prepare --name {upgrade.software} {option}")
     if host.drawn["confirmation"] == "after the halt" and upgrade.kind in HALTING_KINDS:
         await wait_until(lambda: upgrade.halted_at < FOREVER, upgrade.due_at + 60 - now(), every_s=BLOCK_S)
         await asyncio.sleep(CONFIRMATION_S)
     elif host.drawn["confirmation"] != "none":
         await asyncio.sleep(upgrade.planned_at + SCHEDULING_S + 30 - now())
     if host.drawn["confirmation"] != "none":
-        await insist("stagger upgrade go")
+        await insist(host, "stagger upgrade go")
 
 
 def is_ready_for_plan(cluster: Cluster) -> bool:
@@ -115,6 +117,23 @@ async def upgrade_network(host: NetworkHost, kind: str, seconds: float, version:
     if is_rolling:
         upgrade.has_passed = version["behaviour"] == "good"
         await cluster.run_on_all(lambda one: one.note_happening("the time of a rolling upgrade"))
+
+
+async def retry_with_fix(host: NetworkHost, behaviour: str, changes: int) -> None:
+    """KIRA.md, "A fix for a fork without a block". The fix has a version number of its own, and behaves so. Unless `changes` is 0,
+    stagger is killed after that many changes of the retry."""
+    upgrade, is_scripted = host.cluster.history.find_open_upgrade(), host.history.driver == "command"
+    if not upgrade:
+        return
+    upgrade.fix, upgrade.behaviour = f"{upgrade.software}.1", behaviour
+    fix = host.add_version(upgrade.software if is_scripted else upgrade.fix, upgrade.fix, {"behaviour": behaviour})
+    if is_scripted:
+        shutil.rmtree(VERSIONS / fix.name)
+        host.stage(fix)
+    else:
+        await insist(host, f"stagger upgrade prepare --name {upgrade.software} {host.offer(fix) or f'--file {host.download(fix)}'}")
+    host.history.targets[upgrade.software] = fix.name
+    await asyncio.gather(insist(host, "stagger upgrade retry"), *([kill_at_work(host, changes, False)] if changes else []))
 
 
 # --- accidents ---
@@ -190,6 +209,7 @@ async def let_spare_sign(host: NetworkHost, seconds: float) -> None:
 NETWORK_STEPS = STEPS | {
     "upgrade the network": StepKind(upgrade_network, 0, {"kind": tuple(PLAN_OPTIONS), "seconds": (60, 60, 60, 150),
                                                          "bad_build": ("", "", "", "", "", "exits early", "hangs", "wrong app hash")}),
+    "retry with a fix": StepKind(retry_with_fix, 0, {"behaviour": ("good", "signs nothing"), "changes": (0,)}),
     "halt the chain": StepKind(cut_other_links, 0, {"seconds": (45, 200)}),
     "cut the link": StepKind(cut_link, 0, {"seconds": (20, 90, 240)}),
     "crash all hosts": StepKind(crash_all_hosts, 0, {"seconds": (20, 90)}),

@@ -163,6 +163,19 @@ def draw_volume_binary_story(seed: int) -> Story:
                  [plan | {"after": "the beginning", "wait": 0, "host": 0}])
 
 
+def draw_fixed_fork_story(seed: int) -> Story:
+    """A fork's version makes no block, and one operator after the other brings a fix: with each driver; with a sentry and kills; in vain."""
+    drivers = {"1 driver": "systemd", "2 driver": "docker", "3 driver": "command"}
+    kind, hosts, behaviour = (("fork", drivers, "good"),
+                              ("fork that keeps the id", {"sentries": "one for one validator", "1 genesis": "link"}, "good"),
+                              ("fork", drivers, "signs nothing"))[(seed + 1) % 3]
+    plan = {"do": "upgrade the network", "kind": kind, "seconds": 60, "bad_build": "", "after": "the beginning", "wait": 0, "host": 0,
+            "version": {"behaviour": "signs nothing", "rewrites_settings": True}}
+    fixes = [{"do": "retry with a fix", "behaviour": behaviour, "changes": changes, "after": "the upgrade's time", "wait": 90 + 30 * number,
+              "host": number} for number, changes in enumerate((2, 9, 13, 22, 28) if "sentries" in hosts else (0,) * 4)]
+    return Story({"chain": "kira, 4 validators", **hosts}, [plan, *fixes])
+
+
 def draw_network_story(seed: int) -> Story:
     chance, plot = random.Random(f"{seed} network"), find_plot(seed)
     steps: list[dict[str, Any]] = []
