@@ -80,33 +80,32 @@ static void add_applied_upgrades(json_t *list, struct session *session)
     chain_decided_end(&decided);
 }
 
-/* Returns whether the node reports the version that the plan is called after, or that it specifies. */
-static bool does_node_run_plan(struct session *session, const struct query_plan *plan)
+/* Compares the version that the node reports with those of the plan. */
+static enum history_match match_nodes_version(struct session *session,
+                                              const struct query_plan *plan)
 {
     struct reply_abci_info application;
     struct fault unused;
     json_t *result = session_call(session, "abci_info", NULL,
                                   session_facts(session)->status_at.endpoint, NULL, &unused);
-    bool answers = result && reply_abci_info(result, &application, &unused) && *application.version;
+    bool answers = result && reply_abci_info(result, &application, &unused);
     json_decref(result);
-    for (uint32_t i = 0; answers && i <= plan->resource_count; i++) {
-        const char *version = i == 0 ? plan->name : plan->resources[i - 1].version;
-        if (strcmp(version + (*version == 'v'),
-                   application.version + (*application.version == 'v')) == 0)
-            return true;
-    }
-    return false;
+    return history_match_version(plan, answers ? application.version : "");
 }
 
 /* Adds the plan that the chain runs by. One in turns becomes that at its time, whether or not anyone
- * has installed it. */
+ * has installed it, and so does a switch whose handler the running version has. */
 static void add_current_plan(json_t *list, struct session *session, const struct query_plan *plan)
 {
-    bool has_passed =
-        strcmp(chain_upgrade_kind(plan), "rolling") != 0 || does_node_run_plan(session, plan);
-    insert_entry_at_time(
-        list, "chain", plan->name, plan->upgrade_time_s, has_passed ? "pass" : "unknown",
-        has_passed ? NULL : "it is installed in turns, and the node does not report its version");
+    const char *doubt = NULL;
+    if (plan->instate && plan->skip_handler) {
+        if (match_nodes_version(session, plan) != HISTORY_SAME_VERSION)
+            doubt = "it is installed in turns, and the node does not report its version";
+    } else if (plan->instate && match_nodes_version(session, plan) == HISTORY_OTHER_VERSION) {
+        doubt = "the chain has executed it, and the node reports a different version";
+    }
+    insert_entry_at_time(list, "chain", plan->name, plan->upgrade_time_s,
+                         doubt ? "unknown" : "pass", doubt);
 }
 
 /* Adds the chain's current, scheduled and applied upgrades to the history. Returns false with a

@@ -1,6 +1,7 @@
 /* Reads and writes the history of upgrades (history.h). */
 #include "node/upgrade/history.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -107,6 +108,23 @@ bool history_is_version_obsolete(const char *dir, const char *version, struct he
     }
     json_decref(list);
     return past;
+}
+
+static const char *skip_v(const char *version)
+{
+    return version + (*version == 'v');
+}
+
+enum history_match history_match_version(const struct query_plan *plan, const char *reported)
+{
+    bool has_number = false;
+    for (uint32_t i = 0; *reported && i <= plan->resource_count; i++) {
+        const char *version = skip_v(i == 0 ? plan->name : plan->resources[i - 1].version);
+        if (strcmp(version, skip_v(reported)) == 0)
+            return HISTORY_SAME_VERSION;
+        has_number |= isdigit((unsigned char)*version) && strchr(version, '.');
+    }
+    return has_number ? HISTORY_OTHER_VERSION : HISTORY_NO_VERSION;
 }
 
 /* --- writing --- */

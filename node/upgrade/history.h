@@ -19,6 +19,7 @@
 #include <stdint.h>
 
 #include "proto/base/fault.h"
+#include "proto/query/query.h"
 #include "node/home/upgrade_info.h"
 
 #define HISTORY_NAME "upgrades.json"
@@ -37,6 +38,16 @@ bool history_was_cancelled(const char *dir, const char *name, uint64_t height);
 /* Returns whether an upgrade has replaced this version for good. `since` receives that upgrade's
  * name. */
 bool history_is_version_obsolete(const char *dir, const char *version, struct height_plan *since);
+
+/* How the version that a node reports compares with those that a plan names. */
+enum history_match {
+    HISTORY_SAME_VERSION,
+    HISTORY_OTHER_VERSION,
+    HISTORY_NO_VERSION, /* the node reports none, or the plan has no version number */
+};
+
+/* Compares `reported` with the plan's name, and with the versions of its resources. */
+enum history_match history_match_version(const struct query_plan *plan, const char *reported);
 
 /* Merges `entry` into the upgrade with the same name and time (or height, if it has no time), or
  * appends it, and saves the file. A damaged file is renamed and begun again. Takes ownership of

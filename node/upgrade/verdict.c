@@ -99,7 +99,7 @@ static bool is_same_plan(const struct pending_verdict *open, const struct query_
 }
 
 /* Returns whether the node runs the chain's current plan. Only a rolling upgrade needs a
- * comparison of versions: after a halt, the chain continues with no other version. */
+ * comparison of versions: a node that is past a halt has a version that can follow the chain. */
 static bool runs_current_plan(const struct agent *agent)
 {
     const struct query_plan *current = &chain_facts(agent->chain)->current;
@@ -120,6 +120,40 @@ static bool lacks_current_version(const struct agent *agent)
     const struct request *request = next_binary_find_request(agent);
     return strcmp(agent->upgrade->rolling.name, chain_facts(agent->chain)->current.name) == 0 &&
            request && !request_has_succeeded(request);
+}
+
+/* Returns whether this node itself has executed the switch that awaits its verdict, and no version of
+ * the plan's name is installed. A binary that has the plan's handler does not halt for it. */
+static bool is_switch_in_doubt(const struct agent *agent)
+{
+    const struct chain_facts *facts = chain_facts(agent->chain);
+    const struct query_plan *plan = &facts->current;
+    return is_same_plan(&agent->upgrade->open, plan) && facts->plan_at.endpoint == 0 &&
+           plan_get_method(plan) == METHOD_HALT && plan->instate &&
+           !plan_leaves_node_unchanged(agent, plan) &&
+           history_match_version(plan, get_running_version(agent)) != HISTORY_SAME_VERSION;
+}
+
+/* Returns whether the node has been asked for its version since it has executed the current plan. */
+static bool is_reported_version_recent(const struct agent *agent)
+{
+    const struct node_sight *node = &agent->sight;
+    return *node->version ? sight_is_fresh(agent) &&
+                                (int64_t)node->applied >= chain_facts(agent->chain)->plan_at.height
+                          : node->is_version_current;
+}
+
+/* Returns whether the version from before the switch has executed it, and is known not to be the plan's:
+ * by its number, or because it has replaced the plan's. */
+static bool was_switch_passed_over(const struct agent *agent)
+{
+    const struct query_plan *plan = &chain_facts(agent->chain)->current;
+    enum history_match match = history_match_version(plan, agent->sight.version);
+    struct height_plan since;
+    return is_switch_in_doubt(agent) && match != HISTORY_SAME_VERSION &&
+           strcmp(get_display_version(agent), agent->upgrade->open.from) == 0 &&
+           (match == HISTORY_OTHER_VERSION ||
+            history_is_version_obsolete(agent_dir(agent), plan->name, &since));
 }
 
 void upgrade_explain_pause(const struct agent *agent, struct coord_self *own)
@@ -170,6 +204,9 @@ static void record_plan_outcome(struct agent *agent)
     if (!taken) {
         verdict = due ? "fail" : "off";
         reason = due ? "the chain continued without it" : "cancelled before its time";
+    } else if (was_switch_passed_over(agent)) {
+        verdict = "fail";
+        reason = "the chain has not halted for it, and the previous version still runs";
     }
     open->late = taken && lacks_current_version(agent);
     if (open->late) {
@@ -223,6 +260,10 @@ void verdict_follow_plans(struct agent *agent)
         return; /* the others have gone on, and our own node has not said so */
     if (open->late && !facts->next.present && lacks_current_version(agent))
         return;
+    if (is_switch_in_doubt(agent) && !is_reported_version_recent(agent)) {
+        sight_request(agent);
+        return;
+    }
     if (*open->name)
         record_plan_outcome(agent);
     if (facts->next.present)
@@ -245,6 +286,7 @@ void verdict_restore_pending(struct agent *agent)
     if (json_is_null(json_object_get(last, "verdict")) && strlen(name) < sizeof open->name &&
         (!*text || field_parse_time(text, strlen(text), &time))) {
         snprintf(open->name, sizeof open->name, "%s", name);
+        snprintf(open->from, sizeof open->from, "%s", in_text(last, "from"));
         open->time_s = time.seconds;
         open->height = *text ? 0 : in_number(last, "height");
     }
@@ -305,6 +347,11 @@ void verdict_record_attempt(struct halt *halt, const struct ladder_memory *befor
     json_t *more =
         json_pack("{s:o, s:I, s:s*, s:s*}", "height", json_number(m->last.n), "attempts",
                   (json_int_t)m->attempt + 1, "verdict", verdict, "reason", left ? text : NULL);
+    if (proven && *halt->fix) {
+        text_fit(text, sizeof text, "with the fixed binary %s", halt->fix);
+        json_set(more, "fix", json_text(halt->fix));
+        json_set(more, "reason", json_text(text));
+    }
     if (proven) {
         json_object_update_new(more, json_pack("{s:o, s:o, s:o}", "runs",
                                                json_some(get_running_version(halt->agent)), "first",

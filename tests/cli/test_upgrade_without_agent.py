@@ -13,6 +13,7 @@ import tempfile
 import threading
 import time
 import unittest
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 from unittest import mock
@@ -141,7 +142,12 @@ class Kira(unittest.TestCase):
         self.assertEqual((plan["old_chain_id"], plan["new_chain_id"]), ("kira-devnet-1", "kira-devnet-1"))
         self.assertGreater(plan["upgrade_time"], soon + 600, "there is time to vote, and to prepare it")
         self.assertNotIn("note", trouble)
-        self.assertEqual([propose_rollback({**latest, "kind": kind})[1]["kind"] for kind in ("switch", "rolling")], ["switch", "rolling"])
+        self.assertEqual([propose_rollback({**latest, "kind": kind})[1]["kind"] for kind in ("switch", "agreed", "rolling")],
+                         ["fork", "fork", "rolling"])
+        for more in (("--instate",), ("--instate", "--skip-handler")):
+            status, _, trouble = propose_rollback({**latest, "kind": "switch"}, more=more)
+            self.assertEqual((status, "leave out --instate" in trouble), (1, True), trouble)
+        self.finds_the_previous_version(propose_rollback)
         status, _, trouble = propose_rollback({**latest, "before": None})
         self.assertEqual((status, "no plan shows which version ran before v6" in trouble), (1, True), trouble)
         named = ("--name", "v5", "--resource", "chain,https://example.org/x,v5,")
@@ -149,6 +155,28 @@ class Kira(unittest.TestCase):
         self.assertEqual(propose_rollback(latest, more=named)[1]["resources"][0]["version"], "v5")
         status, _, trouble = propose_rollback({**latest, "verdict": None})
         self.assertEqual((status, "knows of no upgrade that has taken place" in trouble), (1, True), trouble)
+
+    def finds_the_previous_version(self, propose_rollback: Callable[..., tuple[int, dict[str, Any], str]]) -> None:
+        """Each history is a list of "NAME KIND VERDICT PLAN-BEFORE". The plan `infra` has no binary for the node."""
+        def propose(*lines: str, more: tuple[str, ...] = (), **first: str) -> tuple[str, str]:
+            upgrades = [{"name": name, "kind": kind, "verdict": verdict, "from": before, "time": f"2026-12-0{day}T18:00:00Z", "before": {
+                "name": before, "resources": [{"id": "infra" if before == "infra" else "chain", "url": "https://example.org/x", "checksum": "ab" * 32}]}}
+                for day, (name, kind, verdict, before) in enumerate(map(str.split, lines), 1)]
+            _, plan, trouble = propose_rollback(upgrades[0] | first, *upgrades[1:], more=more)
+            return f"{plan.get('kind')} {plan.get('name')}", trouble
+        for expected, *lines in (("fork v2", "v2 switch pass v1", "v3 switch pass v2"),
+                                 ("rolling v2", "v2 fork pass v1", "v3 rolling pass v2"),
+                                 ("fork v3", "v3 rolling pass v2", "v4 switch pass v3"),
+                                 ("fork v2", "v2 fork pass v1", "v3 fork fail v2", "v4 fork off v2", "v5 switch pass v2"),
+                                 ("fork v2", "v2 fork pass v1", "infra rolling pass v2", "v4 fork pass infra"),
+                                 ("fork v2", "v2 fork pass v1", "v3 rolling off v2", "v4 fork pass v3"),
+                                 ("fork v3", "v2 fork pass v1", "v3 switch pass v2", "v2 switch fail v3", "v4 fork pass v2")):
+            self.assertEqual(propose(*lines), (expected, ""), lines)
+        self.assertIn("no plan shows", propose("v2 fork pass v1", "v3 agreed pass v2", "v4 fork pass v2")[1])
+        self.assertEqual(propose("v2 fork pass v1", "v3 rolling pass v2", more=("--name", "v1"))[0], "fork v1")
+        plan, trouble = propose("v2 fork pass v1", "v3 fork pass v2", "v2 fork pass v3")
+        self.assertEqual((plan, "was a rollback, so this returns to v3" in trouble), ("fork v3", True), trouble)
+        self.assertIn("had to be replaced by v2.1", propose("v2 fork pass v1", "v3 fork pass v2", fix="v2.1")[1])
 
     def starts_before_its_node(self, nobody: str) -> None:
         """Restarts an agent with the unreachable node URL `nobody`. It must report its journal's upgrade, and act only after it

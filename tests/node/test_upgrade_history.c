@@ -134,6 +134,29 @@ static void test_versions_replaced_at_a_height_are_past(void **state)
     assert_false(history_is_version_obsolete(paths->dir, "v1", &since));
 }
 
+static void test_reported_version_is_compared_with_the_plan(void **state)
+{
+    static const struct {
+        const char *name, *version, *reported;
+        enum history_match match;
+    } rows[] = {
+        {"v0.4.14", "", "0.4.14", HISTORY_SAME_VERSION},
+        {"upgrade-2", "0.4.14", "v0.4.14", HISTORY_SAME_VERSION},
+        {"v0.4.13", "", "v0.4.14", HISTORY_OTHER_VERSION},
+        {"upgrade-2", "v0.4.13", "v0.4.14", HISTORY_OTHER_VERSION},
+        {"upgrade-2", "1a2b3c", "v0.4.14", HISTORY_NO_VERSION},
+        {"v0.4.14", "", "", HISTORY_NO_VERSION},
+    };
+    static struct query_plan plan = {.resource_count = 1};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        snprintf(plan.name, sizeof plan.name, "%s", rows[i].name);
+        snprintf(plan.resources[0].version, sizeof plan.resources[0].version, "%s",
+                 rows[i].version);
+        assert_int_equal(history_match_version(&plan, rows[i].reported), rows[i].match);
+    }
+}
+
 static void test_unknown_fields_are_kept(void **state)
 {
     write_history_file(
@@ -215,6 +238,7 @@ int main(void)
                                         remove_folder),
         cmocka_unit_test_setup_teardown(test_versions_replaced_at_a_height_are_past, create_folder,
                                         remove_folder),
+        cmocka_unit_test(test_reported_version_is_compared_with_the_plan),
         cmocka_unit_test_setup_teardown(test_unknown_fields_are_kept, create_folder, remove_folder),
         cmocka_unit_test_setup_teardown(test_damaged_file_is_moved_aside, create_folder,
                                         remove_folder),
