@@ -15,6 +15,9 @@ static enum coord_reason take_errand(struct step *s, enum coord_errand errand, i
         return REASON_BUSY;
     if (out && errand == ERRAND_MAINTENANCE && m->errand == errand)
         return REASON_NONE; /* it is paused already */
+    if (errand == ERRAND_MAINTENANCE && m->errand != errand && m->state > COORD_OFFLINE &&
+        s->c->policy->keeps_force)
+        m->forced = false; /* that was said of the turn that is ending */
     if (errand == ERRAND_MAINTENANCE && m->errand == ERRAND_REBOOT)
         m->later_ms = m->expected_ms + 1; /* the reboot comes after it */
     m->errand = errand;
@@ -55,11 +58,78 @@ static void send_force(struct step *s)
     step_say(s, SAY_FORCED, 0, 0);
 }
 
+static void stop_by_force(struct step *s)
+{
+    s->c->memory.forced = true;
+    step_say(s, SAY_FORCED, 0, 0);
+    silent_begin(s);
+}
+
+/* Returns whether the validator is out of the set, and nothing is on its way that would bring it back. */
+static bool stays_out_of_set(const struct step *s)
+{
+    const struct coord *c = s->c;
+    bool is_entering = !silent_turns(c, s->view) && (c->memory.state == COORD_SETTLING ||
+                                                     c->memory.entered.n > 0 || turn_in_flight(s));
+    return view_pulse(s->view, c->head) && !coord_in_set(c, s->view) && !is_entering;
+}
+
+/* Returns why no force can take the node down now, or REASON_NONE. Out of the set, that costs nothing. */
+static enum coord_reason find_obstacle_in_turn(const struct step *s)
+{
+    const struct coord *c = s->c;
+    if (stays_out_of_set(s))
+        return REASON_NONE;
+    if (!view_pulse(s->view, c->head) && !c->policy->is_follower)
+        return REASON_CATCHING_UP;
+    if (!silent_turns(c, s->view) &&
+        (c->memory.state != COORD_SETTLING || turn_in_flight(s) || !coord_in_set(c, s->view)))
+        return REASON_SPACING;
+    return rules_fatal(c, s->view, rules_chain_now(c, s->event->now));
+}
+
+/* Ends the return of a node that works, and begins the pause in its place. A rollback is not interrupted. */
+static enum coord_reason force_during_return(struct step *s, int64_t expected_ms)
+{
+    struct coord *c = s->c;
+    enum coord_reason reason =
+        c->memory.step == STEP_RESTORE ? REASON_BUSY : find_obstacle_in_turn(s);
+    if (reason != REASON_NONE)
+        return reason;
+    take_errand(s, ERRAND_MAINTENANCE, expected_ms);
+    if (silent_turns(c, s->view)) {
+        c->memory.attempts = 0;
+        stop_by_force(s);
+    } else if (stays_out_of_set(s)) {
+        change_begin(s);
+    } else {
+        c->own.status = COORD_ACTIVE; /* the set shows it as well as a query would */
+        turn_forget_flight(s);
+        step_move(s, COORD_IDLE);
+        turn_begin_pause(s, true);
+        send_force(s);
+    }
+    return REASON_NONE;
+}
+
+/* A node that is down or does not work needs no pause. Its stop must not wait for a permit either. */
+static enum coord_reason force_during_turn(struct step *s, int64_t expected_ms)
+{
+    struct coord_memory *m = &s->c->memory;
+    bool keeps_force = s->c->policy->keeps_force;
+    if (keeps_force && m->state != COORD_OFFLINE && !change_is_useless(s))
+        return force_during_return(s, expected_ms);
+    enum coord_reason reason = take_errand(s, ERRAND_MAINTENANCE, expected_ms);
+    if (keeps_force && reason == REASON_NONE && m->step == STEP_STOP)
+        m->forced = s->dirty = true;
+    return reason;
+}
+
 static enum coord_reason pause_by_force(struct step *s, int64_t expected_ms)
 {
     struct coord *c = s->c;
     if (c->memory.state >= COORD_OFFLINE && c->memory.state <= COORD_SETTLING)
-        return take_errand(s, ERRAND_MAINTENANCE, expected_ms); /* it is out, or has just been */
+        return force_during_turn(s, expected_ms);
     if (!coord_between_turns(c->memory.state) || turn_in_flight(s))
         return REASON_BUSY;
     if (c->head.n == 0 && !c->policy->is_follower)
@@ -69,9 +139,7 @@ static enum coord_reason pause_by_force(struct step *s, int64_t expected_ms)
         return reason;
     take_errand(s, ERRAND_MAINTENANCE, expected_ms);
     if (silent_turns(c, s->view)) {
-        c->memory.forced = true;
-        step_say(s, SAY_FORCED, 0, 0);
-        silent_begin(s);
+        stop_by_force(s);
         return REASON_NONE;
     }
     turn_forget_flight(s);
@@ -100,8 +168,33 @@ void command_force_again(struct step *s)
         return;
     call_off(m);
     step_move(s, COORD_IDLE);
-    c->told = reason;
+    command_tell_force_given_up(s, reason);
+}
+
+void command_tell_force_given_up(struct step *s, enum coord_reason reason)
+{
+    s->c->told = reason;
     step_tell(s, (struct coord_say){.line = SAY_FORCE_GIVEN_UP, .reason = reason});
+}
+
+bool command_owes_force(const struct coord *c)
+{
+    return c->policy->keeps_force && c->memory.forced && c->memory.errand == ERRAND_MAINTENANCE;
+}
+
+void command_repeat_forced_stop(struct step *s)
+{
+    struct coord_memory *m = &s->c->memory;
+    enum coord_reason reason = find_obstacle_in_turn(s);
+    if (reason == REASON_NONE) {
+        stop_by_force(s);
+        return;
+    }
+    m->forced = false;
+    m->attempts = 0;
+    call_off(m);
+    step_move(s, COORD_IDLE);
+    command_tell_force_given_up(s, reason);
 }
 
 static enum coord_reason end_errand(struct step *s)

@@ -131,6 +131,12 @@ enum coord_reason command_take(struct step *s, enum coord_command command, int64
 
 /* A pause by force has missed its blocks, or failed in one. */
 void command_force_again(struct step *s);
+/* Returns whether the maintenance that is asked for was forced, so that it must not wait for a turn. */
+bool command_owes_force(const struct coord *c);
+/* In SETTLING, where no one pauses: repeats a forced stop that has failed or was interrupted, or gives it up. */
+void command_repeat_forced_stop(struct step *s);
+/* Says why a pause by force has ended without its maintenance. Call it after the last move. */
+void command_tell_force_given_up(struct step *s, enum coord_reason reason);
 
 /* The reboot that has waited for a maintenance, when that is over or called off. */
 void command_take_later(struct coord_memory *m);

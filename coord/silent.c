@@ -86,7 +86,7 @@ void silent_begin(struct step *s)
     struct coord_memory *m = &s->c->memory;
     change_leave(s);
     m->pause = m->entered = HEIGHT_NONE;
-    if (m->state != COORD_IDLE)
+    if (m->state != COORD_IDLE && coord_between_turns(m->state))
         step_move(s, COORD_IDLE);
     step_move(s, COORD_OFFLINE);
     step_runtime(s, STEP_STOP);
@@ -268,7 +268,9 @@ void silent_advance(struct step *s)
         turn_forget_flight(s);
     do {
         before = s->c->memory.state;
-        if (before == COORD_SETTLING && s->c->policy->is_follower)
+        if (before == COORD_SETTLING && command_owes_force(s->c))
+            command_repeat_forced_stop(s);
+        else if (before == COORD_SETTLING && s->c->policy->is_follower)
             follower_end_turn(s);
         else
             (states[before] ? states[before] : leave_state_of_other_chain)(s);

@@ -400,6 +400,23 @@ static bool forced_return(struct step *s)
     return true;
 }
 
+/* Gives the turn back if an upgrade is too close, and returns whether it is. With a YES vote, force overrules that. Without one,
+ * a pause by force ends here, since it must not wait for the next turn. */
+static bool give_back_before_upgrade(struct step *s)
+{
+    struct coord *c = s->c;
+    bool is_forced = command_owes_force(c);
+    if (!must_return(s) && (!rules_window_closed(c, s->view, rules_chain_now(c, s->event->now)) ||
+                            (is_forced && c->plan.voted_yes)))
+        return false;
+    give_back(s, REASON_WINDOW);
+    if (is_forced) {
+        c->memory.errand = ERRAND_NONE;
+        command_tell_force_given_up(s, REASON_NO_YES_VOTE);
+    }
+    return true;
+}
+
 static void paused(struct step *s)
 {
     struct coord *c = s->c;
@@ -407,14 +424,10 @@ static void paused(struct step *s)
         forced_return(s);
         return;
     }
-    struct instant chain_now = rules_chain_now(c, s->event->now);
     if (!coord_in_set(c, s->view)) {
         if (c->memory.errand == ERRAND_NONE)
             give_back(s, REASON_NONE);
-        else if (rules_must_return(c, s->view, chain_now) ||
-                 rules_window_closed(c, s->view, chain_now))
-            give_back(s, REASON_WINDOW);
-        else if (!c->store_broken)
+        else if (!give_back_before_upgrade(s) && !c->store_broken)
             step_move(s, COORD_LEFT);
     } else if (c->head.n > c->memory.pause.n + 1) {
         step_say(s, SAY_UNPAUSED_BY_OTHERS, 0, 0);

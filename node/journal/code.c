@@ -246,6 +246,8 @@ void code_later(struct code *code, struct coord_policy *p, struct coord *c)
     p->is_follower = there && code_flag(code, p->is_follower);
     there = !code->reading || code->at < code->size;
     p->heeds_node = there && code_flag(code, p->heeds_node);
+    there = !code->reading || code->at < code->size;
+    p->keeps_force = there && code_flag(code, p->keeps_force);
 }
 
 static void code_self(struct code *code, struct coord_self *s)
