@@ -136,7 +136,7 @@ enum life_event {
     LIFE_HAS_STARTED,
     LIFE_UPGRADE_IS_OVER,
     LIFE_SWITCH_IS_DROPPED,
-    LIFE_LAUNCH, /* the ladder installs an attempt's version */
+    LIFE_LAUNCH, /* the version for KIRA's halt is installed */
     LIFE_EVENT_COUNT,
 };
 

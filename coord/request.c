@@ -80,7 +80,8 @@ uint64_t requests_accept(struct requests *requests, const struct request *wanted
         const struct request *known = &requests->list[i];
         if (known->stage == REQUEST_WAITING && known->owner == wanted->owner &&
             known->kind == wanted->kind && known->needs_turn == wanted->needs_turn &&
-            known->is_forced == wanted->is_forced && strcmp(known->version, wanted->version) == 0)
+            known->is_forced == wanted->is_forced && known->plan == wanted->plan &&
+            strcmp(known->version, wanted->version) == 0)
             return known->id;
         latest_id = known->id;
     }
@@ -135,6 +136,64 @@ bool requests_end_outdated(struct requests *requests)
     for (uint32_t i = 0; i < requests->count; i++)
         if (is_outdated(requests, &requests->list[i]))
             set_stage(requests, &requests->list[i], REQUEST_OUTDATED);
+    return had_some && !has_waiting_turn(requests);
+}
+
+/* --- plans --- */
+
+bool request_plans_include(const struct request_plans *plans, uint64_t plan)
+{
+    return plan != 0 &&
+           (plan == plans->scheduled || plan == plans->current || plan == plans->missed);
+}
+
+static bool is_withdrawn(const struct request *request, const struct request_plans *plans)
+{
+    return waits_for_turn(request) && request->plan != 0 &&
+           !request_plans_include(plans, request->plan);
+}
+
+void requests_assign_plan(struct requests *requests, const char *version, uint64_t plan)
+{
+    for (uint32_t i = 0; i < requests->count; i++) {
+        struct request *request = &requests->list[i];
+        bool is_adopted =
+            request->era == REQUEST_ANY_ERA && *version && strcmp(request->version, version) == 0;
+        if (waits_for_turn(request) && request->plan == 0 &&
+            (request->owner == REQUEST_OF_PLAN || is_adopted)) {
+            request->owner = REQUEST_OF_PLAN;
+            request->plan = plan;
+            requests->has_changed = true;
+        }
+    }
+}
+
+const struct request *requests_find_withdrawn(const struct requests *requests,
+                                              const struct request_plans *plans)
+{
+    for (uint32_t i = 0; i < requests->count; i++)
+        if (is_withdrawn(&requests->list[i], plans))
+            return &requests->list[i];
+    return NULL;
+}
+
+bool requests_keep_version(const struct requests *requests, const struct request_plans *plans)
+{
+    for (uint32_t i = 0; i < requests->count; i++) {
+        const struct request *request = &requests->list[i];
+        if (waits_for_turn(request) && request->kind != REQUEST_RESTART &&
+            !is_withdrawn(request, plans))
+            return true;
+    }
+    return false;
+}
+
+bool requests_end_withdrawn(struct requests *requests, const struct request_plans *plans)
+{
+    bool had_some = requests_find_withdrawn(requests, plans) != NULL;
+    for (uint32_t i = 0; i < requests->count; i++)
+        if (is_withdrawn(&requests->list[i], plans))
+            set_stage(requests, &requests->list[i], REQUEST_CANCELLED);
     return had_some && !has_waiting_turn(requests);
 }
 

@@ -10,6 +10,7 @@
  *   R4 an owner withdraws only its own request. The turn is cancelled once no one waits for it.
  *   R5 an outcome never changes.
  *   R6 a version is installed in the era in which it was asked for, or not at all (HOST.md).
+ *   R7 a request that a plan has made ends when no plan with that fingerprint stands any more.
  */
 #ifndef STAGGER_COORD_REQUEST_H
 #define STAGGER_COORD_REQUEST_H
@@ -55,7 +56,16 @@ struct request {
     bool needs_turn; /* otherwise a rollback or an upgrade that is in progress carries it out */
     bool is_forced;  /* the operator overrules `same-era` and `runs-installed` for this version */
     uint64_t era;
+    uint64_t
+        plan; /* the fingerprint of the plan that has made it; 0: none has, or it is not known */
     enum request_stage stage;
+};
+
+/* The fingerprints of the plans that stand; 0 where there is none. */
+struct request_plans {
+    uint64_t scheduled;
+    uint64_t current; /* it has taken effect */
+    uint64_t missed;  /* the node has halted for it, and the others have continued */
 };
 
 /* The latest requests, the oldest first. All zero is an empty list. */
@@ -84,6 +94,24 @@ const struct request *requests_find_outdated(const struct requests *requests);
 
 /* Ends those requests. Returns what requests_withdraw() does. */
 bool requests_end_outdated(struct requests *requests);
+
+/* Returns whether a plan with this fingerprint stands. */
+bool request_plans_include(const struct request_plans *plans, uint64_t plan);
+
+/* Gives this plan the waiting requests whose plan is not recorded: those of REQUEST_OF_PLAN from an
+ * earlier release, and one for `version` that only the journal had. */
+void requests_assign_plan(struct requests *requests, const char *version, uint64_t plan);
+
+/* Returns a request that waits for a turn although its plan does not stand, or NULL. */
+const struct request *requests_find_withdrawn(const struct requests *requests,
+                                              const struct request_plans *plans);
+
+/* Returns whether any other request waits for the turn's version. */
+bool requests_keep_version(const struct requests *requests, const struct request_plans *plans);
+
+/* Cancels the requests whose plan does not stand. Returns what requests_withdraw() does. Do not call
+ * it during an installation, which is finished or rolled back. */
+bool requests_end_withdrawn(struct requests *requests, const struct request_plans *plans);
 
 /* Takes note of one step of the core, which has changed its memory from `before` to `after`.
  * `target` is the version that its turn is to install. */

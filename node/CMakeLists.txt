@@ -527,6 +527,7 @@ add_library(stagger_node STATIC
     upgrade/height.c
     upgrade/history.c
     upgrade/plan.c
+    upgrade/plan_requests.c
     upgrade/next_binary.c
     upgrade/rehearse.c
     upgrade/reopen.c
@@ -537,6 +538,7 @@ add_library(stagger_node STATIC
     upgrade/era.c
     upgrade/binary_groups.c
     upgrade/missed_fork.c
+    upgrade/missed_switch.c
     upgrade/readiness.c
     upgrade/report.c
     upgrade/halt_follow.c

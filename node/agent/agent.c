@@ -54,11 +54,11 @@ static void on_changed(struct agent *agent)
 }
 
 /* Requests a turn, as an operator would by `stagger reboot --to`. */
-static bool order_reboot(struct agent *agent, enum request_owner owner, const char *target,
-                         struct fault *fault)
+static bool order_reboot(struct agent *agent, enum request_owner owner, uint64_t plan,
+                         const char *target, struct fault *fault)
 {
     struct agent_request request = {
-        .question = ASK_REBOOT, .expected_ms = EXPECTED_UNSAID, .owner = owner};
+        .question = ASK_REBOOT, .expected_ms = EXPECTED_UNSAID, .owner = owner, .plan = plan};
     if (!*target) /* a restart alone is short, and must not be refused as too long */
         request.expected_ms =
             permit_limit_duration_ms(agent, settings_ms(agent->settings, SETTING_AGENT_EXPECTED));
@@ -119,7 +119,7 @@ static void restart_for_signing(struct agent *agent)
     const struct coord_memory *m = &agent->core.memory;
     if (agent->guard.signing.needs_restart && agent->turn.started && m->errand == ERRAND_NONE &&
         m->step == STEP_NONE)
-        (void)order_reboot(agent, REQUEST_OF_SIGNING_STATE, "", &ignored);
+        (void)order_reboot(agent, REQUEST_OF_SIGNING_STATE, 0, "", &ignored);
 }
 
 static void on_beat(void *owner)

@@ -61,6 +61,7 @@ struct agent_request {
     bool watch, wait, force, until_boot;
     bool restore, end_maintenance, no_budget, now;
     enum request_owner owner;
+    uint64_t plan;       /* the fingerprint of the plan that asks; 0: none does */
     uint64_t id;         /* of a reboot that was accepted (coord/request.h); 0: none */
     int64_t epoch;       /* 0: the present one */
     int64_t expected_ms; /* EXPECTED_UNSAID: the settings' */

@@ -299,6 +299,7 @@ static uint64_t accept_reboot(struct agent *agent, const struct agent_request *r
                       (!*request->target || strcmp(request->target, aimed) == 0);
     enum request_kind kind = *request->target ? REQUEST_INSTALL : REQUEST_RESTART;
     struct request wanted = {.owner = request->owner,
+                             .plan = request->plan,
                              .kind = request->restore ? REQUEST_RETURN : kind,
                              .needs_turn = needs_turn,
                              .is_forced = request->force};

@@ -8,6 +8,7 @@
 #include "node/guard/guard.h"
 #include "node/state/permit.h"
 #include "node/state/role.h"
+#include "node/upgrade/upgrade.h"
 #include "coord/say.h"
 
 /* --- effects --- */
@@ -147,6 +148,8 @@ void agent_step(struct agent *agent, struct coord_event *event)
         return;
     if (event->kind == EVENT_OPERATOR) /* judged by the chain of now, however long we would sleep */
         agent_show_head(agent);
+    if (event->kind == EVENT_RUNTIME && event->runtime.ok && agent->upgrade)
+        upgrade_note_turn_step(agent, event->runtime.step);
     assert(!agent->turn.stepping);
     agent->turn.stepping = true;
     event->now = agent_clock(agent);

@@ -8,6 +8,7 @@
 
 #define LINE_MAX_BYTES 2000
 #define QUOTED_BEFORE 120 /* bytes of a line, before the words that show a failure */
+#define LACKS_HANDLER " instate upgrade is not set" /* KIRA, after the plan's name in quotes */
 
 static bool starts_with(const char *line, const char *words)
 {
@@ -73,6 +74,7 @@ static void match_failure(struct failure_line *found, char *line)
                  {"wrong Block.Header.LastResultsHash", FAILURE_WRONG_HASH},
                  {"AppHash does not match", FAILURE_WRONG_HASH},
                  {" NEEDED at ", FAILURE_NEEDS_UPGRADE},
+                 {LACKS_HANDLER, FAILURE_NEEDS_UPGRADE},
                  {"CONSENSUS FAILURE", FAILURE_CONSENSUS}};
     for (size_t i = 0; i < sizeof signs / sizeof *signs && signs[i].kind > found->kind; i++) {
         const char *at = strstr(line, signs[i].words);
@@ -99,6 +101,24 @@ void failure_update_from_rejection(struct failure_line *found, const char *colou
     char line[LINE_MAX_BYTES];
     if (is_rejected_proposal(strip_colours(coloured, line)))
         match_failure(found, line);
+}
+
+bool failure_read_switch_name(const struct failure_line *failure, char *name, size_t room)
+{
+    static const char before[] = "Handler for ";
+    const char *from = strstr(failure->text, before);
+    const char *to = from ? strstr(from, LACKS_HANDLER) : NULL;
+    if (failure->kind != FAILURE_NEEDS_UPGRADE || !to)
+        return false;
+    from += strlen(before);
+    from += strspn(from, "\\\""); /* a logger can have escaped the quotes */
+    while (to > from && strchr("\\\"", to[-1]))
+        to--;
+    if (to <= from || (size_t)(to - from) >= room)
+        return false;
+    memcpy(name, from, (size_t)(to - from));
+    name[to - from] = '\0';
+    return true;
 }
 
 enum signer_news reason_read_signer_news(const char *coloured, char text[FAILURE_TEXT_MAX])

@@ -13,6 +13,7 @@
 #ifndef STAGGER_NODE_REASON_H
 #define STAGGER_NODE_REASON_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /* Replaces `reason` with this line of output, unless the present one explains the exit better. Call
@@ -29,7 +30,7 @@ void reason_find(char *reason, size_t room, char *text);
 enum failure_kind {
     FAILURE_NONE,
     FAILURE_CONSENSUS, /* CometBFT has caught a panic: the node keeps answering, and takes no further block */
-    FAILURE_NEEDS_UPGRADE, /* at the height of a plan */
+    FAILURE_NEEDS_UPGRADE, /* at the height or time of a plan */
     FAILURE_WRONG_HASH,    /* its state differs from the chain's */
     FAILURE_DISK_FULL,
 };
@@ -49,6 +50,10 @@ void failure_update_from_line(struct failure_line *found, const char *line);
 /* Does the same for the lines that failure_update_from_line() ignores: those in which the node only
  * refuses to vote for a proposed block. */
 void failure_update_from_rejection(struct failure_line *found, const char *line);
+
+/* Writes the name of the KIRA upgrade on the same data for which the node has halted. Returns false if
+ * this failure is a different one. */
+bool failure_read_switch_name(const struct failure_line *failure, char *name, size_t room);
 
 /* --- a remote signer --- */
 

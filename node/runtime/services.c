@@ -541,12 +541,22 @@ bool services_need_turn(const struct services *services)
     return due && !in_bool(services->kept, "asked");
 }
 
-void services_mark_turn_requested(struct services *services)
+static void save_turn_request(struct services *services, bool is_requested)
 {
     struct fault fault;
-    json_object_set_new(services->kept, "asked", json_true());
+    json_object_set_new(services->kept, "asked", json_boolean(is_requested));
     if (!save_state(services, &fault))
         report_message(services, false, "%s", fault.text);
+}
+
+void services_mark_turn_requested(struct services *services)
+{
+    save_turn_request(services, true);
+}
+
+void services_forget_turn_request(struct services *services)
+{
+    save_turn_request(services, false);
 }
 
 bool services_are_pulling_images(const struct services *services)

@@ -81,6 +81,9 @@ bool services_need_turn(const struct services *services);
  * that it is not requested again. */
 void services_mark_turn_requested(struct services *services);
 
+/* Takes that back, because the request has ended with its plan. */
+void services_forget_turn_request(struct services *services);
+
 /* Returns whether the first check of the services' images is still in progress. */
 bool services_are_pulling_images(const struct services *services);
 /* Returns why the plan's services cannot be installed yet: the error of the first one that has

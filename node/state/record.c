@@ -3,7 +3,8 @@
  *
  *     {"era":500,"versions":[{"fingerprint":"18f2c4","era":500}],"owes_start":false,"lent":false,"held":false,
  *      "maintenance":{"reason":"a new disk","expected_ms":600000},
- *      "requests":[{"id":7,"owner":"operator","kind":"install","target":"v2","turn":true,"era":500,"stage":"done"}]} */
+ *      "requests":[{"id":7,"owner":"operator","kind":"install","target":"v2","turn":true,"era":500,"stage":"done"},
+ *                  {"id":8,"owner":"plan","kind":"install","target":"v3","turn":true,"era":500,"stage":"waiting","plan":"9c41e0"}]} */
 #include <assert.h>
 #include <string.h>
 
@@ -40,6 +41,7 @@ static bool parse_request(const json_t *entry, struct request *request)
         .needs_turn = in_bool(entry, "turn"),
         .is_forced = in_bool(entry, "forced"),
         .era = json_is_integer(era) ? (uint64_t)json_integer_value(era) : REQUEST_ANY_ERA,
+        .plan = in_fingerprint(entry, "plan"),
         .stage = find_word(in_text(entry, "stage"), stages, REQUEST_STAGE_COUNT)};
     text_fit(request->version, sizeof request->version, "%s", in_text(entry, "target"));
     return id > 0 && request->owner < REQUEST_OWNER_COUNT && request->kind < REQUEST_KIND_COUNT &&
@@ -101,12 +103,13 @@ static json_t *build_requests_json(const struct requests *requests)
     for (uint32_t i = 0; i < requests->count; i++) {
         const struct request *request = &requests->list[i];
         json_array_append_new(
-            list,
-            json_pack("{s:o, s:s, s:s, s:o, s:b, s:o?, s:s, s:b}", "id", json_number(request->id),
-                      "owner", owners[request->owner], "kind", kinds[request->kind], "target",
-                      json_text(request->version), "turn", request->needs_turn, "era",
-                      request->era == REQUEST_ANY_ERA ? NULL : json_number(request->era), "stage",
-                      stages[request->stage], "forced", request->is_forced));
+            list, json_pack("{s:o, s:s, s:s, s:o, s:b, s:o?, s:s, s:b, s:o*}", "id",
+                            json_number(request->id), "owner", owners[request->owner], "kind",
+                            kinds[request->kind], "target", json_text(request->version), "turn",
+                            request->needs_turn, "era",
+                            request->era == REQUEST_ANY_ERA ? NULL : json_number(request->era),
+                            "stage", stages[request->stage], "forced", request->is_forced, "plan",
+                            request->plan ? json_fingerprint(request->plan) : NULL));
     }
     return list;
 }

@@ -275,8 +275,9 @@ struct agent_callbacks {
     void (*ask)(struct agent *agent, enum owner_cause cause, enum owner_goal goal);
     /* Ends the owner's step in progress, if the driver has no part in it. */
     void (*ended)(struct agent *agent, bool ok, const char *text);
-    /* Requests a turn that installs this version, or with "" only restarts the node. */
-    bool (*turn)(struct agent *agent, enum request_owner owner, const char *version,
+    /* Requests a turn that installs this version, or with "" only restarts the node. `plan` is the
+     * fingerprint of the plan that asks, or 0. */
+    bool (*turn)(struct agent *agent, enum request_owner owner, uint64_t plan, const char *version,
                  struct fault *fault);
     /* Withdraws the owner's request, and cancels its turn unless another one waits for it too. */
     void (*withdraw)(struct agent *agent, enum request_owner owner);

@@ -244,7 +244,7 @@ static void keep_turn(struct agent *agent, bool ours)
                zclock_mono() >= agreed->turn_ms) {
         struct fault refusal = {""};
         agreed->turn_ms = zclock_mono() + REFUSED_AGAIN_MS;
-        next.has_asked = agent->callbacks.turn(agent, REQUEST_OF_AGREED_HEIGHT, "", &refusal);
+        next.has_asked = agent->callbacks.turn(agent, REQUEST_OF_AGREED_HEIGHT, 0, "", &refusal);
         if (!next.has_asked) /* otherwise the last one stands until the turn is in the queue */
             agreed->refusal = refusal;
     }

@@ -3,7 +3,6 @@
  * upgrade. The operator has not accepted that binary, so the confirmation ends. */
 #include <string.h>
 
-#include "coord/digest.h"
 #include "node/base/json_value.h"
 #include "node/base/record_file.h"
 #include "node/upgrade/internal.h"
@@ -11,24 +10,12 @@
 
 #define DIGITS (2 * HASH_SIZE)
 #define TEXT_MAX (DIGITS + sizeof((struct query_plan *)NULL)->name)
-#define FIELDS 4
 
 /* Writes the SHA-256 of the plan's resources in hex, followed by the plan's name. */
-static void format_plan_fingerprint(const struct query_plan *plan, char text[TEXT_MAX])
+static void format_confirmed_plan(const struct query_plan *plan, char text[TEXT_MAX])
 {
-    struct digest_piece pieces[QUERY_RESOURCES_MAX * FIELDS];
-    uint8_t hash[HASH_SIZE] = {0};
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < plan->resource_count; i++) {
-        const struct query_resource *one = &plan->resources[i];
-        const char *const fields[FIELDS] = {one->id, one->url, one->version, one->checksum};
-        for (size_t j = 0; j < FIELDS; j++)
-            pieces[count++] = (struct digest_piece){fields[j], strlen(fields[j]) + 1};
-    }
-    struct digest *digest = digest_create();
-    if (digest)
-        digest_sha256(digest, pieces, count, hash);
-    digest_destroy(&digest);
+    uint8_t hash[HASH_SIZE];
+    plan_hash_resources(plan, hash);
     hex_encode(hash, HASH_SIZE, text);
     snprintf(text + DIGITS, TEXT_MAX - DIGITS, "%s", plan->name);
 }
@@ -47,7 +34,7 @@ bool confirmed_save_plan(const struct agent *agent, struct fault *fault)
     char text[TEXT_MAX];
     if (!plan || upgrade_mode(agent) != UPGRADE_ASK)
         return true;
-    format_plan_fingerprint(plan, text);
+    format_confirmed_plan(plan, text);
     return record_save_part(agent_dir(agent), RECORD_CONFIRMED, json_text(text), fault);
 }
 
@@ -58,7 +45,7 @@ static bool is_plan_replaced(const struct agent *agent, const struct query_plan 
     record_load_text(agent_dir(agent), RECORD_CONFIRMED, then, sizeof then);
     if (strcmp(then + DIGITS, plan->name) != 0)
         return false;
-    format_plan_fingerprint(plan, now);
+    format_confirmed_plan(plan, now);
     return strcmp(now, then) != 0;
 }
 

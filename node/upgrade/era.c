@@ -50,11 +50,11 @@ bool era_has_node_entered(const struct agent *agent)
 void era_follow_node(struct agent *agent)
 {
     struct owner_record *owner = &agent->owner;
-    const struct query_plan *plan = plan_find_latest(agent);
+    const struct query_plan *plan = plan_find_passed_switch(agent);
     int64_t rose_ms = agent->guard.progress.rose_ms;
     if (!agent->runtime || agent_is_upgrading(agent))
         return;
-    if (plan_is_past(agent, plan))
+    if (plan)
         requests_enter_era(&owner->requests, (uint64_t)plan->upgrade_time_s);
     if (rose_ms <= agent->upgrade->era_seen_ms || rose_ms < agent->queries.node_started_ms ||
         !era_has_node_entered(agent))

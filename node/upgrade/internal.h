@@ -11,7 +11,9 @@
  *     supervised.c   adds what it needs with the drivers docker, systemd and command
  *     agreed*.c      makes the node halt at a height for which the chain has no plan (agreed.h)
  *     versions.c     knows where each driver has its versions (versions.h)
+ *     plan_requests.c  ends the requests of a plan that is cancelled or changed
  *     rolling.c      upgrades in turns, while the chain continues
+ *     missed_switch.c  finds the upgrade at which the node has halted without the others
  *     halt.c         upgrades with a halt; halt_internal.h lists the files below it
  *     node_height.c  polls the node, to detect a halt and an attempt's progress
  *     verdict.c      records the outcome of each upgrade in the history (history.h)
@@ -48,6 +50,14 @@ enum ladder_kind plan_get_halt_kind(const struct agent *agent, const struct quer
 bool plan_leaves_node_unchanged(const struct agent *agent, const struct query_plan *plan);
 /* Computes the id by which all agents refer to the plan (proto/GOSSIP.md, section 5). */
 void plan_compute_id(const struct query_plan *plan, uint8_t id[HASH_SIZE]);
+/* Computes the SHA-256 of the plan's resources. */
+void plan_hash_resources(const struct query_plan *plan, uint8_t hash[HASH_SIZE]);
+/* Returns a number for what the plan installs and how, or 0 if there is no plan. */
+uint64_t plan_compute_content(const struct query_plan *plan);
+/* Returns the fingerprint of the plan with this name, time and content. */
+uint64_t plan_combine_fingerprint(const char *name, int64_t time_s, uint64_t content);
+/* Returns the fingerprint by which a request knows its plan, or 0 if there is no plan. */
+uint64_t plan_compute_fingerprint(const struct query_plan *plan);
 /* Returns whether the chain has halted for the plan and continued on the same data: blocks of the
  * new binary follow the two at which every node halts. It is always false for a fork. The plan that
  * a node reports might be older than that. */
@@ -61,6 +71,10 @@ const char *plan_read_info(const struct agent *agent, const char *name);
 
 /* Returns the scheduled plan, or else the chain's current one. */
 const struct query_plan *plan_find_latest(const struct agent *agent);
+
+/* Returns the latest plan that the chain reports and that is past, whatever is scheduled after it.
+ * Returns NULL if there is none, or if the time of a further halt has come. */
+const struct query_plan *plan_find_passed_switch(const struct agent *agent);
 
 /* Returns whether the chain's answer without a plan shows that this one is cancelled. Once it is due,
  * the others might have carried it out, and a node that is behind might not have heard of it. */
@@ -97,12 +111,14 @@ struct next_binary {
     bool unneeded;                     /* plan_leaves_node_unchanged() */
     char services[FAULT_MAX];          /* the plan's other services, for the operator to change */
     const char *name;                  /* of the upgrade for which it is prepared */
+    uint64_t plan;                     /* the fingerprint of the plan that was read last; 0: none */
 };
 
 /* Sets up the finding, downloading and testing of upgrade binaries for the node's driver. */
 MUST_CHECK bool next_binary_open(struct agent *agent, struct fault *fault);
 /* Fills agent->upgrade->program from the resources of a KIRA plan: where the binary comes from or
- * why it cannot be used, the name of its image, and which other services the plan lists. */
+ * why it cannot be used, the name of its image, and which other services the plan lists. What was
+ * known of a different plan's binary is forgotten, and its download ends. */
 void next_binary_read_plan(struct agent *agent, const struct query_plan *plan);
 /* Finds, downloads and tests the binary of upgrade `name` ("" for none). `info` is the text of a
  * plan with a height, or NULL. Does nothing while a turn has the node down. */
@@ -110,6 +126,10 @@ void next_binary_prepare(struct agent *agent, const char *name, const char *info
 /* Returns whether the node's image is built from sources, and so has the name that an upgrade
  * gives it. */
 bool next_binary_is_image_built_here(const struct agent *agent);
+/* Returns whether the folder of version `name` has a download for a different plan of that name. */
+bool next_binary_is_outdated(const struct agent *agent, const char *name);
+/* Returns whether the ready file of version `name` was downloaded for a plan, or has the checksum of this one. */
+bool next_binary_is_from_plan(const struct agent *agent, const char *name);
 /* Returns the version or image that the turn installs; "" only restarts the node. */
 const char *next_binary_get_target(const struct agent *agent);
 /* Returns the latest request for the rolling upgrade's version, of any owner, or NULL. */
@@ -166,6 +186,8 @@ void verdict_follow_plans(struct agent *agent);
  * version before it, which is then noted. */
 void verdict_record_agreed(struct agent *agent, const struct height_plan *plan, const char *verdict,
                            const char *reason);
+/* Saves in the history that the chain has carried out this switch, which it no longer reports. */
+void verdict_record_missed_switch(struct agent *agent, const struct query_plan *plan);
 /* Saves in the history that the upgrade has moved to another attempt ("fail" on leaving the first)
  * or has become final ("pass" if in the first). `before` is the state machine's previous memory.
  * Call it before the journal gets the new one: repeating it after a crash changes nothing. */
@@ -267,20 +289,41 @@ bool at_height_risks_jail(const struct agent *agent);
  * there is no such upgrade. */
 MUST_CHECK bool at_height_describe(const struct agent *agent, char *text, size_t size);
 
+/* --- missed_switch.c --- */
+
+/* Returns whether the node has halted for a switch after which the others have continued. If so, it
+ * copies that plan to upgrade->missed, where it stays until the node is in the present era. Sets
+ * *is_guess if the node only keeps exiting, perhaps for another reason. */
+bool missed_switch_poll(struct agent *agent, bool *is_guess);
+/* Returns whether the node needs a different upgrade before this plan. */
+bool missed_switch_precedes(const struct agent *agent, const struct query_plan *plan);
+/* Makes the version that a turn has just installed final, if the chain has passed a further switch
+ * since the missed one. The node exits at that, which must not roll it back. */
+void missed_switch_note_install(struct agent *agent);
+
 /* --- rolling.c --- */
 
-/* The stages that the journal stores. OFF: the operator has cancelled the turn, and must confirm
- * it again. */
-enum rolling_stage { ROLLING_SEEN, ROLLING_GO, ROLLING_ASKED, ROLLING_OFF };
+/* The stages that the journal stores. */
+enum rolling_stage {
+    ROLLING_SEEN,
+    ROLLING_GO,
+    ROLLING_ASKED,
+    ROLLING_OFF,     /* the operator has cancelled the turn, and must confirm it again */
+    ROLLING_CHANGED, /* seen after a plan of the same name, whose binary might still be in place */
+    ROLLING_GONE,    /* the chain has withdrawn it */
+};
 
 struct upgrade_rolling {
-    char name[RUNTIME_TARGET_MAX]; /* "": there is no such plan */
+    char name[RUNTIME_TARGET_MAX];      /* "": there is no such plan */
+    char withdrawn[RUNTIME_TARGET_MAX]; /* its name instead, while the stage is ROLLING_GONE */
     int64_t time_s;
+    uint64_t content; /* plan_compute_content(); 0: an earlier release has seen the plan */
     enum rolling_stage stage;
     /* These two are for a halt after which the others have continued without this node
      * (node.missed). */
     bool fallen; /* it exits at each start, perhaps for another reason */
-    bool go;     /* the operator had confirmed it before the halt */
+    uint64_t
+        confirmed; /* text_hash() of its name, if the operator had confirmed it before the halt */
     int64_t again_ms;
 };
 
@@ -288,8 +331,15 @@ struct upgrade_rolling {
 void rolling_restore_state(struct agent *agent);
 /* Updates node.missed: the upgrade whose halt this node has missed. */
 void rolling_detect_missed_halt(struct agent *agent);
-/* Saves a new rolling upgrade or forgets a cancelled one, as the chain reports, and checks the disk
- * space for the backup while one is pending. */
+/* Forgets a rolling upgrade whose plan no longer stands. Before that, it completes the records of an
+ * earlier release, which have no fingerprint. */
+void rolling_check_plan(struct agent *agent);
+/* Has the turn requested again, if its request for this plan has ended and the plan is still the same. */
+void rolling_repeat_request(struct agent *agent, uint64_t plan);
+/* Returns whether the rolling upgrade's folder has the download for a different plan of its name. */
+bool rolling_has_withdrawn_binary(const struct agent *agent);
+/* Saves a new rolling upgrade, as the chain reports, and checks the disk space for the backup while
+ * one is pending. */
 void rolling_prepare(struct agent *agent);
 /* Requests the turn for the rolling upgrade once it is confirmed and ready, and saves that it is
  * requested. If the operator cancels that turn, it needs a new confirmation. */
@@ -310,6 +360,23 @@ MUST_CHECK bool rolling_confirm(struct agent *agent, struct fault *fault);
 /* Withdraws the operator's confirmation of the rolling upgrade, unless its turn is already
  * requested. */
 void rolling_withdraw_confirmation(struct agent *agent);
+
+/* --- plan_requests.c --- */
+
+/* The plans of the latest answer that was not stale, and the one that the node has missed. */
+struct standing_plans {
+    struct request_plans plans;
+    bool is_known;
+    int64_t height; /* of that answer; 0: its node has not said */
+};
+
+/* Returns whether the chain's plans come from a node that is behind what the agent has seen before. */
+bool plan_requests_is_answer_stale(const struct agent *agent);
+/* Ends the requests of a plan that no longer stands, and cancels their turn unless it has others. */
+void plan_requests_poll(struct agent *agent);
+/* Does that when the turn has stopped the node. It also ends a request if no node has reported the plans
+ * since the agent's start; that one is repeated. */
+void plan_requests_check_before_install(struct agent *agent);
 
 /* --- confirmed.c --- */
 
@@ -351,6 +418,8 @@ struct upgrade {
     struct upgrade_at_height at_height;
     struct agreed *agreed; /* agreed_internal.h */
     struct upgrade_rolling rolling;
+    struct query_plan missed; /* missed_switch_poll() */
+    struct standing_plans standing;
     struct upgrade_services services;
     struct halt halt; /* halt_internal.h */
 };

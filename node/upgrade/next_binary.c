@@ -1,10 +1,13 @@
 /* Has the binary of the next upgrade found, downloaded and tested (binary/ready.h), for all
  * kinds of upgrade. */
+#include <string.h>
+#include <strings.h>
 
 #include "node/binary/unchanged.h"
 #include "node/driver/binary_command.h"
 #include "node/home/places.h"
 #include "node/upgrade/internal.h"
+#include "proto/base/encoding.h"
 
 /* Logs a change in the readiness of the upgrade's binary. */
 static void on_readiness_changed(void *owner, bool well, const char *text)
@@ -92,6 +95,10 @@ void next_binary_read_plan(struct agent *agent, const struct query_plan *plan)
 {
     struct next_binary *program = &agent->upgrade->program;
     struct fault fault = {""};
+    uint64_t fingerprint = plan_compute_fingerprint(plan);
+    if (program->ready && program->plan != 0 && program->plan != fingerprint)
+        ready_poll_binary(program->ready, "", NULL, false);
+    program->plan = fingerprint;
     bool named = resource_find_binary(plan, agent->settings, &program->source, &fault);
     binary_command_name_upgrade_image(agent->settings, plan->name, program->image,
                                       sizeof program->image);
@@ -172,6 +179,30 @@ bool next_binary_is_image_built_here(const struct agent *agent)
 {
     return runtime_traits(agent->runtime)->takes_image &&
            (*agent->node.missed || agent->upgrade->program.source.form == RESOURCE_SOURCES);
+}
+
+bool next_binary_is_outdated(const struct agent *agent, const char *name)
+{
+    const struct next_binary *program = &agent->upgrade->program;
+    const struct fetch wanted = {.tree = &program->tree,
+                                 .name = name,
+                                 .source =
+                                     resource_to_fetch_source(&program->source, program->trouble)};
+    return program->has_tree && runtime_traits(agent->runtime)->uses_tree && !*program->trouble &&
+           fetch_is_binary_outdated(&wanted);
+}
+
+bool next_binary_is_from_plan(const struct agent *agent, const char *name)
+{
+    const struct next_binary *program = &agent->upgrade->program;
+    const uint8_t *digest = ready_get_digest(program->ready);
+    const char *kind_end = strchr(program->source.checksum, ':');
+    char digits[HEX_TEXT(HASH_SIZE)];
+    if (!digest)
+        return false;
+    hex_encode(digest, HASH_SIZE, digits);
+    return strcasecmp(digits, kind_end ? kind_end + 1 : program->source.checksum) == 0 ||
+           (!*program->trouble && fetch_is_from_plan(&program->tree, name));
 }
 
 const char *next_binary_get_target(const struct agent *agent)

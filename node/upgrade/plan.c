@@ -4,6 +4,10 @@
 
 #include "coord/digest.h"
 #include "node/upgrade/internal.h"
+#include "proto/base/encoding.h"
+#include "proto/base/text.h"
+
+#define RESOURCE_FIELDS 4
 
 enum upgrade_method plan_get_method(const struct query_plan *plan)
 {
@@ -45,6 +49,51 @@ void plan_compute_id(const struct query_plan *plan, uint8_t id[HASH_SIZE])
     digest_destroy(&digest);
 }
 
+void plan_hash_resources(const struct query_plan *plan, uint8_t hash[HASH_SIZE])
+{
+    struct digest_piece pieces[QUERY_RESOURCES_MAX * RESOURCE_FIELDS];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < plan->resource_count; i++) {
+        const struct query_resource *one = &plan->resources[i];
+        const char *const fields[RESOURCE_FIELDS] = {one->id, one->url, one->version,
+                                                     one->checksum};
+        for (size_t j = 0; j < RESOURCE_FIELDS; j++)
+            pieces[count++] = (struct digest_piece){fields[j], strlen(fields[j]) + 1};
+    }
+    struct digest *digest = digest_create();
+    memset(hash, 0, HASH_SIZE);
+    if (digest)
+        digest_sha256(digest, pieces, count, hash);
+    digest_destroy(&digest);
+}
+
+uint64_t plan_compute_content(const struct query_plan *plan)
+{
+    uint8_t hash[HASH_SIZE];
+    char resources[HEX_TEXT(HASH_SIZE)], text[sizeof resources + 8];
+    if (!plan->present)
+        return 0;
+    plan_hash_resources(plan, hash);
+    hex_encode(hash, HASH_SIZE, resources);
+    snprintf(text, sizeof text, "%s %d%d%d", resources, plan->instate, plan->skip_handler,
+             plan->reboot_required);
+    return text_hash(text);
+}
+
+uint64_t plan_combine_fingerprint(const char *name, int64_t time_s, uint64_t content)
+{
+    char text[RUNTIME_TARGET_MAX + 64];
+    snprintf(text, sizeof text, "%" PRIx64 " %" PRId64 " %s", content, time_s, name);
+    return text_hash(text);
+}
+
+uint64_t plan_compute_fingerprint(const struct query_plan *plan)
+{
+    return plan->present ? plan_combine_fingerprint(plan->name, plan->upgrade_time_s,
+                                                    plan_compute_content(plan))
+                         : 0;
+}
+
 bool plan_is_past(const struct agent *agent, const struct query_plan *plan)
 {
     const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
@@ -64,6 +113,14 @@ const struct query_plan *plan_find_latest(const struct agent *agent)
 {
     const struct chain_facts *facts = agent_facts(agent);
     return facts->next.present ? &facts->next : &facts->current;
+}
+
+const struct query_plan *plan_find_passed_switch(const struct agent *agent)
+{
+    const struct query_plan *plan = plan_find_scheduled(agent, METHOD_HALT);
+    if (!plan || upgrade_now(agent).ms < chain_upgrade_time(plan).ms)
+        plan = &agent_facts(agent)->current;
+    return plan_is_past(agent, plan) ? plan : NULL;
 }
 
 bool plan_is_cancellation_known(const struct agent *agent, struct instant due)

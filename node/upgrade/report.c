@@ -52,9 +52,11 @@ static json_t *build_rolling_json(const struct agent *agent)
     if (ready)
         state =
             asks ? "ready, and needs your confirmation: `stagger upgrade go`" : "turn requested";
+    const char *due = "is to be installed by";
+    if (*agent->node.missed) /* the time of a plan that the agent has never seen is not known */
+        due = agent->upgrade->missed.proposal ? "halted the chain at" : "halted the chain before";
     turns_time((struct instant){rolling->time_s * 1000}, when);
-    snprintf(text, sizeof text, "upgrade %.60s %s %s%s: %s%s", rolling->name,
-             *agent->node.missed ? "halted the chain at" : "is to be installed by", when,
+    snprintf(text, sizeof text, "upgrade %.60s %s %s%s: %s%s", rolling->name, due, when,
              *agent->node.missed ? ", and the others have continued without this node"
                                  : ", one by one",
              state, needs);

@@ -4,27 +4,36 @@
  *     plan --> SEEN --(upgrade.mode = auto, or `stagger upgrade go`)--> turn requested --> ASKED
  *
  * The turn is requested once for each plan. The core decides how it goes, and a version that was
- * given up is not requested again. */
+ * given up is not requested again. A plan that changes in any way is a new one, and starts at SEEN. */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "node/upgrade/internal.h"
+#include "proto/base/text.h"
 
 #define AGAIN_MS 60000
+#define STUCK_MS 3000
+#define OTHER_CONTENT 1 /* which no plan has */
 
 static const char *const stages[] = {
-    [ROLLING_SEEN] = "seen", [ROLLING_GO] = "go", [ROLLING_ASKED] = "asked", [ROLLING_OFF] = "off"};
+    [ROLLING_SEEN] = "seen", [ROLLING_GO] = "go",           [ROLLING_ASKED] = "asked",
+    [ROLLING_OFF] = "off",   [ROLLING_CHANGED] = "changed", [ROLLING_GONE] = "gone"};
 
 /* --- the state in the journal --- */
 
-/* Appends the rolling upgrade's stage, time and name to the journal. */
+/* Appends the rolling upgrade's stage, content, time and name to the journal, as in
+ * "go/9c41e0 1700000000 v2". */
 static void save_rolling_state(struct agent *agent)
 {
     const struct upgrade_rolling *rolling = &agent->upgrade->rolling;
-    char text[JOURNAL_NOTE_MAX] = "";
-    if (*rolling->name)
-        snprintf(text, sizeof text, "%s %" PRId64 " %s", stages[rolling->stage], rolling->time_s,
-                 rolling->name);
+    const char *name = rolling->stage == ROLLING_GONE ? rolling->withdrawn : rolling->name;
+    char text[JOURNAL_NOTE_MAX] = "", content[20] = "";
+    if (rolling->content != 0)
+        snprintf(content, sizeof content, "/%" PRIx64, rolling->content);
+    if (*name)
+        snprintf(text, sizeof text, "%s%s %" PRId64 " %s", stages[rolling->stage], content,
+                 rolling->time_s, name);
     if (agent->journal)
         journal_append_note(agent->journal, agent_now(), NOTE_PLAN, text);
 }
@@ -33,40 +42,37 @@ void rolling_restore_state(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     const char *text = agent->found.notes[NOTE_PLAN];
-    char word[8];
+    char word[32];
     int size = 0;
-    if (sscanf(text, "%7s %" SCNd64 " %n", word, &rolling->time_s, &size) != 2 || size == 0 ||
+    if (sscanf(text, "%31s %" SCNd64 " %n", word, &rolling->time_s, &size) != 2 || size == 0 ||
         strlen(text + size) >= sizeof rolling->name)
         return;
-    for (enum rolling_stage stage = ROLLING_SEEN; stage <= ROLLING_OFF; stage++)
+    char *slash = strchr(word, '/');
+    if (slash) {
+        *slash = '\0';
+        rolling->content = strtoull(slash + 1, NULL, 16);
+    }
+    for (enum rolling_stage stage = ROLLING_SEEN; stage <= ROLLING_GONE; stage++)
         if (strcmp(word, stages[stage]) == 0) {
             rolling->stage = stage;
-            snprintf(rolling->name, sizeof rolling->name, "%s", text + size);
+            snprintf(stage == ROLLING_GONE ? rolling->withdrawn : rolling->name,
+                     sizeof rolling->name, "%s", text + size);
         }
 }
 
 /* --- the plan --- */
 
-/* Returns whether the others have continued on the same data after a halt, while this node has the
- * old binary; it then needs only the new one, and no agreement. Also polls the node, sets
- * rolling->fallen if it keeps exiting, and carries over the operator's confirmation. */
-static bool has_missed_halt(struct agent *agent)
+static uint64_t compute_fingerprint(const struct upgrade_rolling *rolling)
 {
-    struct upgrade_rolling *rolling = &agent->upgrade->rolling;
-    const struct query_plan *plan = plan_find_latest(agent);
-    rolling->fallen = false;
-    if (!plan_is_past(agent, plan) || !agent->runtime || agent_is_upgrading(agent) ||
-        strcmp(runtime_version(agent->runtime), plan->name) == 0)
-        return false;
-    const struct journal_upgrade *kept = &agent->upgrade->halt.kept;
-    rolling->go |= kept->go && strcmp(kept->name, plan->name) == 0; /* said before the halt */
-    sight_request(agent);
-    if (node_height_shows_halt(agent, chain_upgrade_time(plan)) &&
-        agent->sight.stored + 1 < view_head(agent_view(agent)).n)
-        return true;
-    rolling->fallen = agent_node_is_between_starts(agent) && node_height_keeps_exiting(agent) &&
-                      !era_has_running_version(agent);
-    return rolling->fallen;
+    return plan_combine_fingerprint(rolling->name, rolling->time_s, rolling->content);
+}
+
+/* Returns whether the plan has the name and time of the rolling upgrade, even of a withdrawn one. */
+static bool has_name_and_time(const struct upgrade_rolling *rolling, const struct query_plan *plan)
+{
+    const char *name = rolling->stage == ROLLING_GONE ? rolling->withdrawn : rolling->name;
+    return plan->present && rolling->time_s == plan->upgrade_time_s &&
+           strcmp(name, plan->name) == 0;
 }
 
 /* Forgets a plan that the node has left behind: one from before the present era, whose version would
@@ -74,11 +80,13 @@ static bool has_missed_halt(struct agent *agent)
 static void forget_passed_plan(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
-    const struct query_plan *plan = plan_find_latest(agent);
-    bool has_era_ended = *rolling->name && agent->owner.requests.era > (uint64_t)rolling->time_s;
-    bool is_halt_passed = plan_is_past(agent, plan) && era_has_node_entered(agent) &&
-                          rolling->stage != ROLLING_ASKED && strcmp(rolling->name, plan->name) == 0;
-    if (has_era_ended || is_halt_passed) {
+    const struct query_plan *passed = plan_find_passed_switch(agent);
+    bool has_era_ended = agent->owner.requests.era > (uint64_t)rolling->time_s &&
+                         !has_name_and_time(rolling, &agent->upgrade->missed);
+    bool is_halt_passed = passed && era_has_node_entered(agent) &&
+                          rolling->stage != ROLLING_ASKED &&
+                          strcmp(rolling->name, passed->name) == 0;
+    if (*rolling->name && (has_era_ended || is_halt_passed)) {
         rolling->name[0] = '\0';
         save_rolling_state(agent);
     }
@@ -86,9 +94,17 @@ static void forget_passed_plan(struct agent *agent)
 
 void rolling_detect_missed_halt(struct agent *agent)
 {
-    forget_passed_plan(agent);
+    struct upgrade_rolling *rolling = &agent->upgrade->rolling;
+    const struct journal_upgrade *kept = &agent->upgrade->halt.kept;
+    const struct query_plan *passed = plan_find_passed_switch(agent);
+    bool has_missed = missed_switch_poll(agent, &rolling->fallen);
     snprintf(agent->node.missed, sizeof agent->node.missed, "%s",
-             has_missed_halt(agent) ? plan_find_latest(agent)->name : "");
+             has_missed ? agent->upgrade->missed.name : "");
+    /* The ladder forgets the operator's confirmation when it follows the next plan. */
+    if (kept->go && (strcmp(kept->name, agent->node.missed) == 0 ||
+                     (passed && strcmp(kept->name, passed->name) == 0)))
+        rolling->confirmed = text_hash(kept->name);
+    forget_passed_plan(agent);
     upgrade_update_halted(agent);
 }
 
@@ -97,47 +113,115 @@ bool rolling_is_overtaken(const struct agent *agent)
     return halt_is_active(&agent->upgrade->halt) && !*agent->node.missed;
 }
 
-/* Saves a new plan that this node installs in a turn: a rolling one, or one whose halt it has
- * missed. Forgets a pending plan that the chain has dropped before its time; one that disappears
- * later has taken effect, and stays. */
+/* Adds the content to a state that an earlier release has saved, if its plan still stands. */
+static void complete_earlier_state(struct agent *agent)
+{
+    struct upgrade_rolling *rolling = &agent->upgrade->rolling;
+    const struct chain_facts *facts = agent_facts(agent);
+    const struct query_plan *plan =
+        has_name_and_time(rolling, &facts->next) ? &facts->next : &facts->current;
+    if (rolling->content != 0 || !has_name_and_time(rolling, plan))
+        return;
+    rolling->content = plan_compute_content(plan);
+    save_rolling_state(agent);
+}
+
+void rolling_check_plan(struct agent *agent)
+{
+    struct upgrade_rolling *rolling = &agent->upgrade->rolling;
+    if (!*rolling->name)
+        return;
+    complete_earlier_state(agent);
+    uint64_t fingerprint = compute_fingerprint(rolling);
+    requests_assign_plan(&agent->owner.requests, next_binary_get_target(agent), fingerprint);
+    if (request_plans_include(&agent->upgrade->standing.plans, fingerprint))
+        return;
+    if (agent_chain_time(agent).ms < rolling->time_s * 1000)
+        agent_say(agent, LEVEL_INFO, "upgrade %.60s was %s", rolling->name,
+                  agent_facts(agent)->next.present ? "replaced by another plan" : "cancelled");
+    if (rolling->stage ==
+        ROLLING_CHANGED) /* the binary in place might be of a still earlier plan */
+        rolling->content = OTHER_CONTENT;
+    memcpy(rolling->withdrawn, rolling->name, sizeof rolling->name);
+    rolling->name[0] = '\0';
+    rolling->stage = ROLLING_GONE;
+    save_rolling_state(agent);
+}
+
+/* Returns the plan that this node installs in a turn, or NULL: one whose halt it has missed, or else
+ * a rolling one. One that has taken effect counts if it is known, or keeps this validator out of the set. */
+static const struct query_plan *find_plan_for_turn(const struct agent *agent)
+{
+    const struct query_plan *current = &agent_facts(agent)->current;
+    const struct query_plan *scheduled = plan_find_scheduled(agent, METHOD_ROLLING);
+    if (*agent->node.missed)
+        return &agent->upgrade->missed;
+    if (agent->upgrade->missed.present && agent->upgrade->rolling.stage == ROLLING_ASKED &&
+        !agent->core.memory.failed)
+        return NULL; /* the node has not caught up after that halt yet */
+    if (!agent_facts(agent)->plan_at.known || plan_requests_is_answer_stale(agent))
+        return NULL;
+    if (scheduled || plan_get_method(current) != METHOD_ROLLING)
+        return scheduled;
+    bool is_known = has_name_and_time(&agent->upgrade->rolling, current);
+    return is_known || agent->core.told == REASON_BY_UPGRADE ? current : NULL;
+}
+
+static bool has_turn_failed(const struct requests *requests, uint64_t plan)
+{
+    for (uint32_t i = 0; i < requests->count; i++)
+        if (requests->list[i].plan == plan && requests->list[i].stage == REQUEST_FAILED)
+            return true;
+    return false;
+}
+
+/* Returns the stage at which a new plan starts. One can come again, after a rollback across two
+ * missed halts. */
+static enum rolling_stage choose_first_stage(const struct agent *agent,
+                                             const struct query_plan *plan)
+{
+    const struct upgrade_rolling *rolling = &agent->upgrade->rolling;
+    if (has_turn_failed(&agent->owner.requests, plan_compute_fingerprint(plan)))
+        return ROLLING_OFF;
+    if (*agent->node.missed)
+        return rolling->confirmed == text_hash(plan->name) ? ROLLING_GO : ROLLING_SEEN;
+    bool is_changed = rolling->stage == ROLLING_GONE &&
+                      strcmp(rolling->withdrawn, plan->name) == 0 &&
+                      rolling->content != plan_compute_content(plan);
+    return is_changed ? ROLLING_CHANGED : ROLLING_SEEN;
+}
+
+/* Reads the plan that this node installs in a turn, and saves it if it is new. */
 static void follow_rolling_plan(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
-    const struct chain_facts *facts = chain_facts(agent->chain);
-    const struct query_plan *plan = plan_find_scheduled(agent, METHOD_ROLLING);
-    if (!facts->plan_at.known)
+    const struct query_plan *plan = find_plan_for_turn(agent);
+    if (!plan)
         return;
-    if (!plan && agent->core.told == REASON_BY_UPGRADE &&
-        plan_get_method(&facts->current) == METHOD_ROLLING)
-        plan =
-            &facts
-                 ->current; /* it came while this validator was down, and keeps it out of the set */
-    if (!plan && *agent->node.missed)
-        plan = plan_find_latest(agent);
-    bool same =
-        plan && strcmp(rolling->name, plan->name) == 0 && rolling->time_s == plan->upgrade_time_s;
-    if (plan && !rolling_is_overtaken(agent))
+    if (!rolling_is_overtaken(agent))
         next_binary_read_plan(agent, plan);
-    if (plan && agent->upgrade->program.unneeded && !upgrade_services_have_work(agent, plan))
+    if (agent->upgrade->program.unneeded && !upgrade_services_have_work(agent, plan))
         return; /* it is all the operator's to change */
-    if (plan && !same && runtime_target_is_valid(plan->name) &&
-        chain_upgrade_time(plan).ms != INSTANT_NEVER.ms) {
-        snprintf(rolling->name, sizeof rolling->name, "%s", plan->name);
-        rolling->time_s = plan->upgrade_time_s;
-        rolling->stage = *agent->node.missed && rolling->go ? ROLLING_GO : ROLLING_SEEN;
-        rolling->go = false; /* it was said for this plan alone */
-        agent_say(agent, *agent->node.missed ? LEVEL_UNUSUAL : LEVEL_INFO,
-                  *agent->node.missed
-                      ? "the others continued after the halt for upgrade %.60s without this node"
-                      : "upgrade %.60s is planned, and the chain does not halt for it",
+    if (compute_fingerprint(rolling) == plan_compute_fingerprint(plan) ||
+        !runtime_target_is_valid(plan->name) || chain_upgrade_time(plan).ms == INSTANT_NEVER.ms)
+        return;
+    rolling->stage = choose_first_stage(agent, plan);
+    snprintf(rolling->name, sizeof rolling->name, "%s", plan->name);
+    rolling->time_s = plan->upgrade_time_s;
+    rolling->content = plan_compute_content(plan);
+    rolling->confirmed = 0; /* it was said for this plan alone */
+    rolling->again_ms = 0;
+    agent_say(agent, *agent->node.missed ? LEVEL_UNUSUAL : LEVEL_INFO,
+              *agent->node.missed
+                  ? "the others continued after the halt for upgrade %.60s without this node"
+                  : "upgrade %.60s is planned, and the chain does not halt for it",
+              plan->name);
+    if (rolling->stage == ROLLING_CHANGED)
+        agent_say(agent, LEVEL_UNUSUAL,
+                  "upgrade %.60s has other resources than the earlier plan of this name: check a "
+                  "binary that you have provided for that one",
                   plan->name);
-        save_rolling_state(agent);
-    } else if (rolling_is_pending(agent) && !facts->next.present &&
-               agent_chain_time(agent).ms < rolling->time_s * 1000) {
-        agent_say(agent, LEVEL_INFO, "upgrade %.60s was cancelled", rolling->name);
-        rolling->name[0] = '\0';
-        save_rolling_state(agent);
-    }
+    save_rolling_state(agent);
 }
 
 /* --- what is to be installed --- */
@@ -146,6 +230,26 @@ bool rolling_needs_binary(const struct agent *agent)
 {
     return rolling_is_pending(agent) && agent->runtime && !agent->upgrade->program.unneeded &&
            (runtime_traits(agent->runtime)->keeps_tree || next_binary_is_image_built_here(agent));
+}
+
+bool rolling_has_withdrawn_binary(const struct agent *agent)
+{
+    const struct upgrade_rolling *rolling = &agent->upgrade->rolling;
+    return *rolling->name && agent->upgrade->program.plan == compute_fingerprint(rolling) &&
+           next_binary_is_outdated(agent, rolling->name);
+}
+
+/* Returns whether the version that would be installed might be that of an earlier plan of the same
+ * name. An image that the plan names is not, and neither is a file that is known to be the plan's. */
+static bool might_install_earlier_binary(const struct agent *agent)
+{
+    const struct upgrade *upgrade = agent->upgrade;
+    if (upgrade->rolling.stage != ROLLING_CHANGED || upgrade->program.unneeded || !agent->runtime)
+        return false;
+    if (!rolling_needs_binary(agent))
+        return !runtime_traits(agent->runtime)->takes_image;
+    return ready_get_state(upgrade->program.ready) == READY_OK &&
+           !next_binary_is_from_plan(agent, upgrade->rolling.name);
 }
 
 /* Returns whether the node's unit is seen to start a different version, and no turn could change that. */
@@ -174,6 +278,11 @@ bool rolling_is_ready(const struct agent *agent, const char **needs)
     if (!program->unneeded && lacks_installer(agent)) {
         *needs = "nothing installs it in a turn: set systemd.reinit, or install it by hand and "
                  "point cosmovisor/current to it";
+        return false;
+    }
+    if (there && rolling_has_withdrawn_binary(agent)) {
+        *needs = "its binary was downloaded for a different plan of this name: `stagger upgrade "
+                 "prepare` downloads the one that is scheduled";
         return false;
     }
     if (*beside)
@@ -217,7 +326,8 @@ bool rolling_is_pending(const struct agent *agent)
 bool rolling_is_allowed(const struct agent *agent)
 {
     const struct upgrade_rolling *rolling = &agent->upgrade->rolling;
-    bool asks = rolling->stage == ROLLING_OFF || rolling->fallen;
+    bool asks =
+        rolling->stage == ROLLING_OFF || rolling->fallen || might_install_earlier_binary(agent);
     return (upgrade_mode(agent) == UPGRADE_AUTO && !asks) || rolling->stage == ROLLING_GO;
 }
 
@@ -229,17 +339,31 @@ static void request_upgrade_turn(struct agent *agent)
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     struct fault fault;
     rolling->again_ms = zclock_mono() + AGAIN_MS;
-    if (!agent->callbacks.turn(agent, REQUEST_OF_PLAN, next_binary_get_target(agent), &fault))
+    if (!agent->callbacks.turn(agent, REQUEST_OF_PLAN, compute_fingerprint(rolling),
+                               next_binary_get_target(agent), &fault))
         agent_say(agent, LEVEL_UNUSUAL, "upgrade %.60s: no turn is requested, trying again: %.250s",
                   rolling->name, fault.text);
 }
 
-/* Returns whether a turn that installs the rolling upgrade's version is requested. */
+void rolling_repeat_request(struct agent *agent, uint64_t plan)
+{
+    struct upgrade_rolling *rolling = &agent->upgrade->rolling;
+    if (rolling->stage != ROLLING_ASKED || compute_fingerprint(rolling) != plan)
+        return;
+    rolling->stage = ROLLING_GO;
+    save_rolling_state(agent);
+}
+
+/* Returns whether a turn that installs the rolling upgrade's version is requested. That of an
+ * earlier plan of the same name installs a different binary. */
 static bool is_upgrade_turn_requested(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
+    const struct request_plans own = {.scheduled = compute_fingerprint(&agent->upgrade->rolling)};
     return (m->errand == ERRAND_REBOOT || m->later_ms > 0) &&
-           strcmp(runtime_target(agent->runtime), next_binary_get_target(agent)) == 0;
+           strcmp(runtime_target(agent->runtime), next_binary_get_target(agent)) == 0 &&
+           !requests_find_withdrawn(&agent->owner.requests, &own) &&
+           !rolling_has_withdrawn_binary(agent);
 }
 
 /* Returns whether the core runs, blocks can be read, and there is a runtime for the node. */
@@ -257,18 +381,36 @@ void rolling_prepare(struct agent *agent)
         space_check_poll(&agent->upgrade->room, agent->loop, agent->settings);
 }
 
+/* Repeats the request of a node that has missed a halt, if the core has queued it behind a return to
+ * the set. It does that while it knows nothing of the node, and that return would never end. */
+static void repeat_stuck_request(struct agent *agent)
+{
+    struct upgrade_rolling *rolling = &agent->upgrade->rolling;
+    const struct coord_memory *m = &agent->core.memory;
+    bool returns = m->state > COORD_OFFLINE && !coord_between_turns(m->state);
+    if (!*agent->node.missed || rolling->stage != ROLLING_ASKED || m->errand != ERRAND_REBOOT ||
+        !returns || !is_upgrade_turn_requested(agent) || zclock_mono() < rolling->again_ms)
+        return;
+    request_upgrade_turn(agent);
+    rolling->again_ms = zclock_mono() + STUCK_MS;
+}
+
 void rolling_request_if_due(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     const char *needs;
-    if (knows_chain_and_node(agent) && *rolling->name && was_turn_cancelled(agent)) {
+    if (!knows_chain_and_node(agent))
+        return;
+    repeat_stuck_request(agent);
+    if (*rolling->name && was_turn_cancelled(agent)) {
         rolling->stage = ROLLING_OFF;
         save_rolling_state(agent);
     }
-    if (!knows_chain_and_node(agent) || !rolling_is_pending(agent))
+    if (!rolling_is_pending(agent))
         return;
     if (is_upgrade_turn_requested(agent)) {
         rolling->stage = ROLLING_ASKED;
+        rolling->again_ms = zclock_mono() + STUCK_MS;
         save_rolling_state(agent);
     } else if (agent->core.memory.errand != ERRAND_NONE) {
         rolling->again_ms = 0; /* ours follows at once, even if this one fails */
@@ -293,7 +435,7 @@ bool rolling_confirm(struct agent *agent, struct fault *fault)
 void rolling_withdraw_confirmation(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
-    rolling->go = false;
+    rolling->confirmed = 0;
     if (rolling->stage != ROLLING_GO)
         return;
     rolling->stage = ROLLING_SEEN;

@@ -17,10 +17,11 @@ static bool is_too_late_for_turn(const struct agent *agent, const struct query_p
                          settings_ms(agent->settings, SETTING_LIMITS_WINDOW_MARGIN);
 }
 
-static void request_turn(struct agent *agent)
+static void request_turn(struct agent *agent, const struct query_plan *plan)
 {
     struct fault fault;
-    if (!agent->callbacks.turn(agent, REQUEST_OF_SERVICES, "", &fault))
+    if (!agent->callbacks.turn(agent, REQUEST_OF_SERVICES, plan_compute_fingerprint(plan), "",
+                               &fault))
         agent_say(agent, LEVEL_UNUSUAL,
                   "no turn is requested for the other parts of the plan: %.250s", fault.text);
 }
@@ -41,7 +42,7 @@ static void schedule_services_turn(struct agent *agent, const struct query_plan 
     } else if (m->errand == ERRAND_NONE && !*services_find_obstacle(services) &&
                zclock_mono() >= beside->again_ms) {
         beside->again_ms = zclock_mono() + AGAIN_MS;
-        request_turn(agent);
+        request_turn(agent, plan);
     }
 }
 
@@ -73,8 +74,10 @@ void upgrade_services_poll(struct agent *agent)
     struct services_plan found = {.name = ""};
     if (!agent->turn.started || agent->follow.blind || !agent->runtime ||
         !chain_facts(agent->chain)->plan_at.known || !runtime_traits(agent->runtime)->starts ||
-        agent->life.suspended)
+        agent->life.suspended || plan_requests_is_answer_stale(agent))
         return;
+    if (plan && missed_switch_precedes(agent, plan))
+        plan = halt = NULL;
     if (plan) {
         resource_list_managed_services(plan, &chain_facts(agent->chain)->current, agent->settings,
                                        &found);

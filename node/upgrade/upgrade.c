@@ -12,6 +12,12 @@
 
 /* --- events --- */
 
+static void prepare_rolling_binary(struct agent *agent)
+{
+    next_binary_prepare(agent, rolling_needs_binary(agent) ? agent->upgrade->rolling.name : "",
+                        NULL);
+}
+
 /* Prepares the binary of the next upgrade, even after the halt: a node that lacks it then still
  * needs it. A binary that is there can also disappear again. */
 static void prepare_next_binary(struct agent *agent)
@@ -20,6 +26,10 @@ static void prepare_next_binary(struct agent *agent)
     const struct next_binary *program = &agent->upgrade->program;
     bool late = halt->core.memory.state > LADDER_READY &&
                 halt->core.memory.state != LADDER_PROVEN && halt_get_attempt(halt).new_program;
+    if (*agent->node.missed && strcmp(agent->node.missed, halt->kept.name) != 0) {
+        prepare_rolling_binary(agent);
+        return;
+    }
     if (late) {
         ready_retry_download_soon(program->ready);
         if (ready_get_state(program->ready) == READY_OK)
@@ -28,8 +38,7 @@ static void prepare_next_binary(struct agent *agent)
     if (late || halt_is_planned(halt))
         next_binary_prepare(agent, halt->kept.name, NULL);
     else
-        next_binary_prepare(agent, rolling_needs_binary(agent) ? agent->upgrade->rolling.name : "",
-                            NULL);
+        prepare_rolling_binary(agent);
 }
 
 void upgrade_poll(struct agent *agent)
@@ -43,16 +52,29 @@ void upgrade_poll(struct agent *agent)
         verdict_follow_plans(agent);
     reopen_restart_if_due(&agent->upgrade->halt);
     era_follow_node(agent);
-    if (upgrade->timed)
-        rolling_detect_missed_halt(agent);
-    if (!upgrade->timed || upgrade_mode(agent) == UPGRADE_OFF)
+    if (!upgrade->timed)
+        return;
+    rolling_detect_missed_halt(agent);
+    plan_requests_poll(agent);
+    if (upgrade_mode(agent) == UPGRADE_OFF)
         return;
     if (upgrade->at_height.plan.height == 0)
         prepare_next_binary(agent);
-    halt_poll(&agent->upgrade->halt);
+    if (!missed_switch_precedes(agent, &agent_facts(agent)->next))
+        halt_poll(&agent->upgrade->halt);
     rolling_prepare(agent);
     upgrade_services_poll(agent);
     rolling_request_if_due(agent);
+}
+
+void upgrade_note_turn_step(struct agent *agent, enum coord_step_kind step)
+{
+    if (!agent->upgrade->timed || !agent->runtime || step != agent->core.memory.step)
+        return;
+    if (step == STEP_STOP)
+        plan_requests_check_before_install(agent);
+    else if (step == STEP_REINIT)
+        missed_switch_note_install(agent);
 }
 
 void upgrade_on_gossip(struct agent *agent, bool first)

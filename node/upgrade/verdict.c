@@ -293,6 +293,18 @@ void verdict_restore_pending(struct agent *agent)
     json_decref(list);
 }
 
+void verdict_record_missed_switch(struct agent *agent, const struct query_plan *plan)
+{
+    struct pending_verdict missed = {.time_s = plan->upgrade_time_s};
+    if (plan->proposal == 0)
+        return; /* this agent has never seen the plan, and does not know its time */
+    if (agent->upgrade->open.failed == plan->proposal)
+        agent->upgrade->open.failed = 0;
+    snprintf(missed.name, sizeof missed.name, "%s", plan->name);
+    save_history_entry(agent, build_entry_key(&missed),
+                       json_pack("{s:s, s:n}", "verdict", "pass", "reason"));
+}
+
 /* --- a plan of this host --- */
 
 void verdict_record_agreed(struct agent *agent, const struct height_plan *plan, const char *verdict,

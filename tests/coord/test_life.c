@@ -218,7 +218,7 @@ static const char *const event_names[LIFE_EVENT_COUNT] = {
     [LIFE_HAS_STARTED] = "that version has been started",
     [LIFE_UPGRADE_IS_OVER] = "that version signs, or the node has passed the height",
     [LIFE_SWITCH_IS_DROPPED] = "the node no longer needs the upgrade",
-    [LIFE_LAUNCH] = "the ladder installs the version of an attempt",
+    [LIFE_LAUNCH] = "the version for a halt is installed, by the ladder or late",
     [LIFE_OVERTAKEN] = "the node has been started in place of a rollback"};
 
 static void print_row(FILE *out, const struct life_row *row)

@@ -234,6 +234,59 @@ static void a_full_list_keeps_what_has_not_ended(void **state)
     assert_null(requests_find(&requests, restart + 1));
 }
 
+static uint64_t ask_for_plan(enum request_owner owner, const char *version, uint64_t plan)
+{
+    uint64_t id = ask_for_turn(owner, *version ? REQUEST_INSTALL : REQUEST_RESTART, version);
+    requests.list[requests.count - 1].plan = plan;
+    return id;
+}
+
+static void a_request_lasts_as_long_as_its_plan(void **state)
+{
+    (void)state;
+    static const struct request_plans standing[] = {
+        {.scheduled = 7}, {.scheduled = 8, .current = 7}, {.current = 8, .missed = 7}};
+    static const struct request_plans withdrawn[] = {{.scheduled = 0}, {.scheduled = 8}};
+    for (size_t i = 0; i < 2; i++) {
+        uint64_t id = ask_for_plan(i ? REQUEST_OF_PLAN : REQUEST_OF_SERVICES, i ? "v2" : "", 7);
+        for (size_t k = 0; k < sizeof standing / sizeof *standing; k++)
+            assert_false(requests_end_withdrawn(&requests, &standing[k]));
+        assert_stage(id, REQUEST_WAITING);
+        assert_false(requests_keep_version(&requests, &withdrawn[i]));
+        assert_true(requests_end_withdrawn(&requests, &withdrawn[i]));
+        assert_stage(id, REQUEST_CANCELLED);
+    }
+}
+
+static void a_withdrawn_plan_ends_neither_what_is_installed_nor_the_operators_request(void **state)
+{
+    (void)state;
+    const struct request_plans none = {.scheduled = 0};
+    uint64_t installed = ask_for_plan(REQUEST_OF_PLAN, "v2", 7);
+    play_turn();
+    uint64_t planned = ask_for_plan(REQUEST_OF_PLAN, "v3", 8), typed = type_reboot("v3");
+    assert_true(requests_keep_version(&requests, &none));
+    assert_false(requests_end_withdrawn(&requests, &none));
+    assert_stage(installed, REQUEST_CARRIED_OUT);
+    assert_stage(planned, REQUEST_CANCELLED);
+    assert_stage(typed, REQUEST_WAITING);
+}
+
+static void a_request_without_a_fingerprint_gets_that_of_its_plan(void **state)
+{
+    (void)state;
+    const struct request_plans other = {.scheduled = 8};
+    uint64_t earlier = ask_for_plan(REQUEST_OF_PLAN, "v2", 0), typed = type_reboot("v2");
+    assert_null(requests_find_withdrawn(&requests, &other));
+    requests_assign_plan(&requests, "v2", 7);
+    assert_int_equal(requests_find_withdrawn(&requests, &other)->id, earlier);
+    assert_int_equal(requests_find(&requests, typed)->plan, 0);
+    requests = (struct requests){.count = 0};
+    play_event((struct coord_event){.kind = EVENT_START}, ERRAND_REBOOT, STEP_NONE);
+    requests_assign_plan(&requests, "v2", 7);
+    assert_true(requests_end_withdrawn(&requests, &other));
+}
+
 int main(void)
 {
 #define STORY(name) cmocka_unit_test_setup(name, begin_story)
@@ -250,6 +303,9 @@ int main(void)
         STORY(a_rollback_carries_out_a_request_for_the_previous_version),
         STORY(at_a_start_the_journal_says_what_waits),
         STORY(a_full_list_keeps_what_has_not_ended),
+        STORY(a_request_lasts_as_long_as_its_plan),
+        STORY(a_withdrawn_plan_ends_neither_what_is_installed_nor_the_operators_request),
+        STORY(a_request_without_a_fingerprint_gets_that_of_its_plan),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

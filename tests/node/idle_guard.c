@@ -5,6 +5,7 @@
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/target.h"
 #include "node/upgrade/steps.h"
+#include "node/upgrade/upgrade.h"
 
 struct life_sight guard_gather_life_sight(const struct agent *a)
 {
@@ -159,6 +160,11 @@ void upgrade_end_change(struct agent *a, const struct owner_change *change, bool
                         const char *text)
 {
     (void)a, (void)change, (void)ok, (void)is_late, (void)text;
+}
+
+void upgrade_note_turn_step(struct agent *a, enum coord_step_kind step)
+{
+    (void)a, (void)step;
 }
 
 void upgrade_note_exit(struct agent *a)

@@ -99,6 +99,23 @@ static enum failure_kind classify_line(const char *line)
     return found.kind;
 }
 
+static void a_node_names_the_switch_that_it_needs(void **state)
+{
+    (void)state;
+    static const char *const lines[] = {
+        "panic: Handler for \"v 2\" instate upgrade is not set",
+        "ERR CONSENSUS FAILURE!!! err=\"Handler for \\\"v 2\\\" instate upgrade is not set\" stack=x"};
+    char name[8];
+    for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
+        struct failure_line found = {.kind = FAILURE_NONE};
+        assert_false(failure_read_switch_name(&found, name, sizeof name));
+        failure_update_from_line(&found, lines[i]);
+        assert_false(failure_read_switch_name(&found, name, 3));
+        assert_true(failure_read_switch_name(&found, name, sizeof name));
+        assert_string_equal(name, "v 2");
+    }
+}
+
 static void a_rejected_proposal_is_no_failure(void **state)
 {
     (void)state;
@@ -524,6 +541,7 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin_test, end_test)
     const struct CMUnitTest tests[] = {
+        TEST(a_node_names_the_switch_that_it_needs),
         TEST(a_rejected_proposal_is_no_failure),
         TEST(the_log_is_read_on_an_idle_chain_during_a_trial),
         TEST(each_exit_for_the_signer_needs_a_line_of_its_own),

@@ -133,6 +133,18 @@ static void owner_and_outcome_outlast_the_agent(void **state)
     assert_true(accept_request(REQUEST_OF_OPERATOR, REQUEST_RETURN, "v1", false) > second);
 }
 
+static void a_request_keeps_its_plan(void **state)
+{
+    (void)state;
+    uint64_t id = accept_request(REQUEST_OF_PLAN, REQUEST_INSTALL, "v2", true);
+    agent_load_record(agent);
+    assert_int_equal(requests_find(&agent->owner.requests, id)->plan, 0);
+    requests_assign_plan(&agent->owner.requests, "v2", UINT64_MAX);
+    agent_save_record(agent);
+    agent_load_record(agent);
+    assert_int_equal(requests_find(&agent->owner.requests, id)->plan, UINT64_MAX);
+}
+
 static void a_failed_write_is_repeated(void **state)
 {
     (void)state;
@@ -167,6 +179,7 @@ int main(void)
         WITH_AGENT(a_lost_part_stays_damaged_until_it_is_saved),
         WITH_AGENT(an_earlier_text_moves_into_the_record),
         WITH_AGENT(eras_outlast_the_agent),
+        WITH_AGENT(a_request_keeps_its_plan),
         WITH_AGENT(a_failed_write_is_repeated),
         WITH_AGENT(what_cannot_be_read_is_left_out),
     };
