@@ -139,6 +139,7 @@ add_library(stagger_node STATIC
     binary/download.c
     binary/draft.c
     binary/fetch.c
+    binary/fingerprint.c
     binary/image_watch.c
     binary/install.c
     binary/layout.c

@@ -128,6 +128,7 @@ static void on_block(void *owner, const struct feed *feed, struct height height)
     struct agent *agent = owner;
     const struct feed_own *own = feed_own(feed);
     agent->follow.signatures_from = feed_find_signatures_from(feed);
+    guard_take_header(agent, height, feed_get_app_version(feed));
     if (height.n < agent->follow.signatures_from.n)
         return;
     agent->callbacks.block(agent);

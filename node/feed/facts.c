@@ -154,6 +154,7 @@ bool feed_facts_add(struct feed *feed, struct slot *slot, const struct set *afte
     struct facts facts = {
         .height = height_at(slot->height),
         .time = {time_stamp_ms(&slot->header.time)},
+        .app_version = slot->header.version_app,
     };
     memcpy(facts.hash, slot->id.hash.bytes, HASH_SIZE);
     if (slot->full && feed->before &&

@@ -250,6 +250,11 @@ struct height feed_find_signatures_from(const struct feed *feed)
     return feed->config.kept ? HEIGHT_NONE : feed->full_from;
 }
 
+uint64_t feed_get_app_version(const struct feed *feed)
+{
+    return feed->app_version;
+}
+
 struct boundaries *feed_boundaries(const struct feed *feed)
 {
     return feed->boundaries;

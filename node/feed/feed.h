@@ -294,6 +294,9 @@ struct height feed_first(const struct feed *feed, bool *is_chain_first);
 /* Returns the first block whose signatures are known. Earlier ones were read as headers alone. */
 struct height feed_find_signatures_from(const struct feed *feed);
 
+/* Returns the app version in the header of the block that block() has told last. */
+uint64_t feed_get_app_version(const struct feed *feed);
+
 /* The open draw by these blocks (coord/boundary.h); NULL: the chain has the other one. */
 struct boundaries *feed_boundaries(const struct feed *feed);
 

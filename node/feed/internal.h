@@ -84,6 +84,7 @@ struct deed {
 struct facts {
     struct height height;
     struct instant time;
+    uint64_t app_version;
     uint8_t hash[HASH_SIZE];
     uint32_t *missing;
     uint32_t *nil; /* those of them that have voted for nil */
@@ -229,6 +230,7 @@ struct feed {
 
     struct height first, top, head;
     struct height full_from; /* from here on last commits are read, and not headers alone */
+    uint64_t app_version;    /* in the header that the view has taken last */
     bool thorough, chain_begins;
     struct height proved; /* from here on every join's result is known; HEIGHT_NONE: everywhere */
     uint64_t next, asked; /* next height to be checked; highest asked for */

@@ -146,6 +146,7 @@ static void give_block(struct feed *feed, const struct facts *facts, struct inst
     note_nil_votes(feed, facts);
     const struct draw *draw = view_block(feed->view, &block);
     feed->results_due = true;
+    feed->app_version = facts->app_version;
     feed_keep_hash(feed, facts->height, facts->hash);
     if (feed->boundaries)
         boundaries_take(feed->boundaries, feed->view, &block, block.height.n >= feed->full_from.n);

@@ -74,6 +74,18 @@ static struct group_request describe_request(const struct agent *agent)
         .held_back_by = agent->node.held_back_by - 1};
 }
 
+/* Returns whether the member would report a different version if it ran the binary with this name. The
+ * app version is the chain's, so this node's answer counts too. */
+static bool would_report_otherwise(const struct agent_group *group, uint32_t member,
+                                   const char *name)
+{
+    const struct member_facts *facts = &group->facts[member];
+    uint64_t own = group->facts[GROUP_OWN].app_version;
+    uint64_t app_version = own > facts->app_version ? own : facts->app_version;
+    return version_name_differs(name, facts->version) &&
+           !version_name_is_ahead(name, facts->version, app_version);
+}
+
 /* The binary is asked only if that decides, and a member counts as lacking it until the answer. If it
  * cannot be asked, the name in the request has to do. */
 void group_compare_versions(struct agent *agent)
@@ -88,7 +100,7 @@ void group_compare_versions(struct agent *agent)
         const char *target = runtime_target(agent->runtime);
         const char *name = guard_ask_version_name(agent, target);
         group->rule.members[i].lacks_target =
-            !name || version_name_differs(*name ? name : target, group->facts[i].version);
+            !name || would_report_otherwise(group, i, *name ? name : target);
     }
 }
 
@@ -123,8 +135,9 @@ enum group_telling group_judge_telling(struct agent *agent, const char *target)
     const char *name = *present ? guard_ask_version_name(agent, target) : "";
     if (!name)
         return GROUP_ASKS_VERSION;
-    return version_name_differs(*name ? name : target, present) ? GROUP_TELLS_VERSIONS
-                                                                : GROUP_CANNOT_TELL;
+    return would_report_otherwise(group, group->rule.self, *name ? name : target)
+               ? GROUP_TELLS_VERSIONS
+               : GROUP_CANNOT_TELL;
 }
 
 struct group_answer group_ask_rule(const struct agent *agent)
@@ -190,7 +203,7 @@ bool group_withholds_turn(struct agent *agent)
     const struct group_answer answer = group_ask_rule(agent);
     bool waits = group_is_waited_for(agent, answer.reason);
     if (answer.reason == GROUP_WAIT_RELAPSE ||
-        (answer.reason == GROUP_WAIT_UNCHANGED && !agent->guard.naming.ready))
+        (answer.reason == GROUP_WAIT_UNCHANGED && !agent->guard.naming.patch.ready))
         agent->node.held_back_by = answer.member + 1;
     if (waits || group_allows(answer.reason))
         log_obstacle(agent, &answer);

@@ -26,6 +26,7 @@ struct member_facts {
     char why[GROUP_WHY_MAX];    /* the latest look has failed */
     char name[120];             /* its moniker and its address; "" before its first status */
     char version[64];           /* of its application, as it has last reported it */
+    uint64_t app_version;       /* of that answer */
     bool is_version_current;    /* it has answered without a break since then */
 };
 

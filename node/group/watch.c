@@ -155,6 +155,9 @@ static void take_status(struct agent_group *group, const struct group_probe *pro
 static void take_version(struct agent_group *group, uint32_t index, const json_t *result)
 {
     struct member_facts *facts = &group->facts[index];
+    struct reply_abci_info info;
+    struct fault ignored;
+    facts->app_version = result && reply_abci_info(result, &info, &ignored) ? info.app_version : 0;
     text_fit(facts->version, sizeof facts->version, "%s",
              in_text(json_object_get(result, "response"), "version"));
     facts->is_version_current = true;
@@ -237,12 +240,20 @@ static bool has_lost_link(const struct group_watch *rule, uint32_t validator)
     return (rule->members[validator].had_peers & ~rule->members[validator].peers) != 0;
 }
 
+static void ask_for_version_if_new(struct agent_group *group, uint32_t member)
+{
+    if (group->rule.members[member].health >= GROUP_BEHIND &&
+        !group->facts[member].is_version_current)
+        send_probe(group, member, PROBE_VERSION);
+}
+
 /* A list of peers can be long, so it is asked for each second only while it decides. */
 void group_look_now(struct agent_group *group)
 {
     struct group_watch *rule = &group->rule;
     bool is_in_window = rule->self != GROUP_NOBODY && group_measure_wait_ms(rule, agent_now()) == 0;
     send_probe(group, GROUP_OWN, PROBE_STATUS);
+    ask_for_version_if_new(group, GROUP_OWN);
     for (uint32_t i = 0; i < rule->terms.count; i++) {
         struct instant asked = group->facts[i].probes[PROBE_PEERS].asked;
         bool is_due = is_in_window || rule->members[i].peers_asked.ms == 0 ||
@@ -251,8 +262,7 @@ void group_look_now(struct agent_group *group)
         send_probe(group, i, PROBE_STATUS);
         if (is_due && needs_peers_of(rule, i))
             send_probe(group, i, PROBE_PEERS);
-        if (rule->members[i].health >= GROUP_BEHIND && !group->facts[i].is_version_current)
-            send_probe(group, i, PROBE_VERSION);
+        ask_for_version_if_new(group, i);
     }
 }
 

@@ -214,6 +214,9 @@ uint64_t guard_count_early_blocks(const struct agent *agent, int64_t *ms);
  * if it cannot be. It is asked once, until the answer is forgotten. */
 const char *guard_ask_version_name(struct agent *agent, const char *version);
 void guard_forget_version_name(struct agent *agent);
+/* These two do the same for the binary that is installed, through the driver's setting `program`. */
+const char *guard_ask_installed_name(struct agent *agent);
+void guard_forget_installed_name(struct agent *agent);
 
 /* --- running.c --- */
 
@@ -316,6 +319,9 @@ void guard_adopt_trial(struct agent *agent, const struct coord_memory *memory);
 /* Keeps the trial's record in line with the turn and the next upgrade's height, ends a trial that
  * has passed, and saves changes. */
 void guard_poll_trial(struct agent *agent);
+
+/* Begins an era if the app version has risen with this block. */
+void guard_take_header(struct agent *agent, struct height height, uint64_t app_version);
 
 /* Judges a newly installed version by what the node has shown, and sets the flags of the verdict in
  * `node` for the core. A failure's reason goes to agent->node.failure. It does nothing if no

@@ -1,12 +1,13 @@
 /* Observes which executable the node runs (invariant `runs-installed`). An install has failed if
  * the very file of the previous version still runs, and the new version is a different one; or if
- * the node reports the previous version, and the new binary names a different one. Whatever
- * cannot be seen is no reason to go back. */
+ * the node reports the previous version, the new binary names a different one, and nothing shows
+ * that a new file runs. Whatever cannot be seen is no reason to go back. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "node/base/disk.h"
+#include "node/binary/fingerprint.h"
 #include "node/guard/guard.h"
 #include "node/home/cosmovisor.h"
 #include "node/home/places.h"
@@ -26,17 +27,32 @@ static int find_lock_holder(const struct agent *agent)
     return home ? node_progress_find_lock_holder(home) : 0;
 }
 
-/* Returns a number that changes with the running executable, or 0. Some binaries start an older one
- * that they contain, so the driver's process counts together with the one that has the databases. */
+/* Returns what `fingerprint_file` makes of the running executables, or 0. Some binaries start an older
+ * one that they contain, so the driver's process counts together with the one that has the databases. */
+static uint64_t fingerprint_processes(const struct agent *agent,
+                                      uint64_t (*fingerprint_file)(const char *path))
+{
+    char path[PROC_PATH_MAX];
+    uint64_t holder = fingerprint_file(name_executable(find_lock_holder(agent), path));
+    uint64_t first = fingerprint_file(name_executable(runtime_pid(agent->runtime), path));
+    return holder == 0 || first == holder ? holder : holder + first;
+}
+
+/* Returns a number that changes with the running file, even if a copy replaces it; or 0. */
 static uint64_t fingerprint_running(const struct agent *agent)
 {
     const struct runtime_driver *driver = runtime_traits(agent->runtime);
-    char path[PROC_PATH_MAX];
     if (driver->is_parent || driver->takes_image)
         return runtime_find_volume_binary(agent->runtime).fingerprint;
-    uint64_t holder = disk_fingerprint_file(name_executable(find_lock_holder(agent), path));
-    uint64_t first = disk_fingerprint_file(name_executable(runtime_pid(agent->runtime), path));
-    return holder == 0 || first == holder ? holder : holder + first;
+    return fingerprint_processes(agent, disk_fingerprint_file);
+}
+
+/* Returns the fingerprint of the content that runs if the operator's commands can install it, or 0. */
+static uint64_t fingerprint_content(const struct agent *agent)
+{
+    return runtime_traits(agent->runtime)->reinit
+               ? fingerprint_processes(agent, fingerprint_read_file)
+               : 0;
 }
 
 /* Returns whether cosmovisor's folders have a binary for this version that is not the running one,
@@ -55,14 +71,34 @@ static bool is_different_file(const struct agent *agent, const char *version)
            wanted.st_size != running.st_size;
 }
 
-static bool reports_previous_version(struct agent *agent, const char *version)
+static bool runs_new_content(const struct agent *agent)
+{
+    uint64_t before = agent->guard.naming.content_before, now = fingerprint_content(agent);
+    return before != 0 && now != 0 && now != before;
+}
+
+enum report_verdict {
+    REPORT_PROVES_NOTHING,
+    REPORT_IS_OF_PREVIOUS,
+    REPORT_IS_OF_CONTAINED, /* the new binary runs the previous release, which it contains */
+};
+
+/* Judges the version that the node reports. If the new binary would report the previous one too, the
+ * installed binary is asked for its name. */
+static enum report_verdict judge_report(struct agent *agent, const char *version)
 {
     const char *reported = sight_get_version(agent);
     if (!runtime_traits(agent->runtime)->reinit || !*reported ||
-        strcmp(reported, agent->guard.naming.reported_before) != 0)
-        return false;
+        strcmp(reported, agent->guard.naming.reported_before) != 0 || runs_new_content(agent))
+        return REPORT_PROVES_NOTHING;
     const char *name = guard_ask_version_name(agent, version);
-    return name && version_name_differs(name, reported);
+    if (name && !version_name_differs(name, reported))
+        return REPORT_PROVES_NOTHING;
+    if (!version_name_is_ahead(name ? name : version, reported, agent->sight.app_version))
+        return name ? REPORT_IS_OF_PREVIOUS : REPORT_PROVES_NOTHING;
+    const char *installed = guard_ask_installed_name(agent);
+    return name && installed && version_name_differs(name, installed) ? REPORT_IS_OF_PREVIOUS
+                                                                      : REPORT_IS_OF_CONTAINED;
 }
 
 void guard_note_running_binary(struct agent *agent, bool at_once)
@@ -71,14 +107,18 @@ void guard_note_running_binary(struct agent *agent, bool at_once)
     struct guard_naming *naming = &agent->guard.naming;
     bool is_calm = agent->guard.progress.answers && agent->owner.life.stage == LIFE_PROVEN &&
                    !agent_is_upgrading(agent);
+    if (at_once || agent->node.step != STEP_NONE)
+        guard_forget_installed_name(agent);
     if (at_once || is_calm)
         memcpy(naming->reported_before, agent->sight.version, sizeof naming->reported_before);
     if (!at_once && (!is_calm || zclock_mono() - trial->looked_ms < LOOK_MS))
         return;
-    uint64_t running = fingerprint_running(agent);
+    uint64_t running = fingerprint_running(agent), content = fingerprint_content(agent);
     trial->looked_ms = zclock_mono();
     if (running != 0)
         trial->record.ran_before = running;
+    if (content != 0)
+        naming->content_before = content;
 }
 
 const char *guard_find_ignored_install(struct agent *agent, const char *version)
@@ -86,9 +126,11 @@ const char *guard_find_ignored_install(struct agent *agent, const char *version)
     uint64_t before = agent->guard.trial.record.ran_before;
     if (!*version || requests_is_forced(&agent->owner.requests, version))
         return NULL;
-    if (reports_previous_version(agent, version))
+    enum report_verdict report = judge_report(agent, version);
+    if (report == REPORT_IS_OF_PREVIOUS)
         return "the node still reports the previous version: check your reinit, or pass --force if that is right";
-    if (before == 0 || fingerprint_running(agent) != before)
+    bool sees_only_contained = report == REPORT_IS_OF_CONTAINED && runtime_pid(agent->runtime) <= 0;
+    if (before == 0 || sees_only_contained || fingerprint_running(agent) != before)
         return NULL;
     if (runtime_traits(agent->runtime)->takes_image)
         return "the container still starts the previous binary from its volume: replace it there, "

@@ -13,7 +13,9 @@
 #define SAVE_MS 5000
 #define UNLINKED_MS 180000 /* CometBFT dials a persistent peer every 5 s at first */
 #define LAG_MAX 2          /* as the core has it */
-#define PROOF_BLOCKS 2     /* what a version has made of a block is signed in the one after it */
+#define EARLY_BLOCKS 10    /* by so many the known height can lag, or by EARLY_MS if that is more */
+#define EARLY_MS 5000
+#define PROOF_BLOCKS 2 /* what a version has made of a block is signed in the one after it */
 
 /* --- facts about the trial --- */
 
@@ -163,8 +165,56 @@ static void update_trial_from_turn(struct agent *agent)
 /* Begins a new era once the chain has reached an upgrade's height, even if it is installed by hand. */
 static void enter_era_if_reached(struct agent *agent)
 {
-    if (guard_has_reached_upgrade(agent) && !settings_chain(agent->settings)->plans_have_time)
-        requests_enter_era(&agent->owner.requests, agent->guard.trial.record.last_height);
+    uint64_t height = agent->guard.trial.record.last_height;
+    if (guard_has_reached_upgrade(agent) && !settings_chain(agent->settings)->plans_have_time &&
+        !era_is_begun_by(agent->owner.requests.era, height))
+        requests_enter_era(&agent->owner.requests, height);
+}
+
+/* Begins the era of an upgrade that no plan has announced, and bars rollbacks across it. A height of 0 is ignored. */
+static void enter_found_era(struct agent *agent, uint64_t height)
+{
+    if (height == 0)
+        return;
+    set_upgrade_height(agent, height, height);
+    requests_enter_era(&agent->owner.requests, height);
+    guard_save_trial(agent);
+}
+
+/* Looks for an upgrade in the node's data, its switch and the validators' signal. A plan can come and go
+ * between two queries, or while no agent runs. */
+static void look_for_upgrade(struct agent *agent)
+{
+    const struct life *life = &agent->owner.life;
+    const char *home = place_home(agent->settings);
+    struct era_watch *watch = &agent->owner.versions.watch;
+    struct cosmovisor tree;
+    if (settings_chain(agent->settings)->plans_have_time)
+        return;
+    const struct height_plan asked =
+        home ? upgrade_info_read_plan(home) : (struct height_plan){.height = 0};
+    uint64_t lag = (uint64_t)(EARLY_MS / agent_pace_ms(agent));
+    const struct era_signs signs = {
+        .head = guard_chain_height(agent),
+        .switching = life->stage == LIFE_FINAL ? life->upgrade.height : 0,
+        .signalled = agent_find_signalled_height(agent),
+        .asked = asked.height,
+        .early_blocks = lag > EARLY_BLOCKS ? lag : EARLY_BLOCKS,
+        .is_asked_installed = asked.height > agent->owner.requests.era &&
+                              cosmovisor_find(&tree, agent->settings, NULL) &&
+                              cosmovisor_is_current(&tree, asked.name)};
+    enter_found_era(agent, era_take_signs(watch, agent->owner.requests.era, &signs));
+}
+
+void guard_take_header(struct agent *agent, struct height height, uint64_t app_version)
+{
+    struct era_watch *watch = &agent->owner.versions.watch;
+    if (!agent->runtime || settings_chain(agent->settings)->plans_have_time)
+        return;
+    if (app_version > watch->app_version) /* a plan names the era, if the agent knows one */
+        enter_era_if_reached(agent);
+    enter_found_era(agent,
+                    era_take_header(watch, agent->owner.requests.era, height.n, app_version));
 }
 
 void guard_poll_trial(struct agent *agent)
@@ -173,6 +223,7 @@ void guard_poll_trial(struct agent *agent)
     enter_era_if_reached(agent); /* a node that is beyond that height makes the record forget it */
     track_upgrade_height(agent);
     enter_era_if_reached(agent);
+    look_for_upgrade(agent);
     if (agent->turn.started)
         update_trial_from_turn(agent);
     if (trial->is_unsaved && zclock_mono() - trial->saved_ms >= SAVE_MS)

@@ -7,6 +7,8 @@
 #include "node/guard/guard.h"
 #include "proto/base/text.h"
 
+#define INSTALLED "the installed version"
+
 static void ignore_change(void *owner, bool is_well, const char *text)
 {
     (void)owner, (void)is_well, (void)text;
@@ -22,47 +24,94 @@ static bool build_command(void *owner, const char *version, struct runtime_besid
     return *image && runtime_beside(agent->runtime, image, command, fault);
 }
 
-/* Begins the question, unless the agent has no way to run that version. */
-static void begin_question(struct agent *agent, const char *version)
+/* The operator's command runs the installed version if it gets no name. */
+static bool build_installed_command(void *owner, const char *version,
+                                    struct runtime_beside *command, struct fault *fault)
 {
-    struct guard_naming *naming = &agent->guard.naming;
-    const struct runtime_driver *driver = runtime_traits(agent->runtime);
+    const struct agent *agent = owner;
+    (void)version;
+    return binary_command_run_program(command, agent->settings, "", fault);
+}
+
+static bool has_program(const struct agent *agent)
+{
+    enum setting program = runtime_traits(agent->runtime)->program;
+    return program && settings_given(agent->settings, program);
+}
+
+static void forget_question(struct version_question *question)
+{
+    ready_destroy(&question->ready);
+    question->version[0] = question->name[0] = '\0';
+}
+
+/* Begins the question. It has no answer if `config` has neither a tree nor a command. */
+static void begin_question(struct agent *agent, struct version_question *question,
+                           const char *version, struct ready_config config)
+{
     struct fault ignored;
-    guard_forget_version_name(agent);
-    text_fit(naming->version, sizeof naming->version, "%s", version);
-    bool has_command = driver->takes_image ||
-                       (driver->program && settings_given(agent->settings, driver->program));
-    bool has_file = driver->uses_tree && cosmovisor_find(&naming->tree, agent->settings, NULL) &&
-                    ready_is_binary_installed(&naming->tree, version);
-    const struct ready_config config = {.loop = agent->loop,
-                                        .settings = agent->settings,
-                                        .tree = has_command ? NULL : &naming->tree,
-                                        .driver_command = has_command ? build_command : NULL,
-                                        .owner = agent,
-                                        .changed = ignore_change};
-    naming->ready = has_command || has_file ? ready_create(&config, &ignored) : NULL;
+    forget_question(question);
+    text_fit(question->version, sizeof question->version, "%s", version);
+    config.loop = agent->loop;
+    config.settings = agent->settings;
+    config.owner = agent;
+    config.changed = ignore_change;
+    question->ready = config.tree || config.driver_command ? ready_create(&config, &ignored) : NULL;
+}
+
+/* Returns the answer, or NULL while it is awaited. A driver's command has no state until it ends. */
+static const char *poll_question(struct version_question *question)
+{
+    static const struct fetch_source nowhere = {.info = "", .checksum = "", .trouble = ""};
+    if (!question->ready)
+        return question->name;
+    if (ready_get_state(question->ready) == READY_NOTHING)
+        ready_poll_binary(question->ready, question->version, &nowhere, true);
+    enum ready_state state = ready_get_state(question->ready);
+    if (state == READY_NOTHING || state == READY_TESTING)
+        return NULL;
+    text_fit(question->name, sizeof question->name, "%s", ready_get_version(question->ready));
+    ready_destroy(&question->ready);
+    return question->name;
+}
+
+static struct ready_config choose_way_to_run(struct agent *agent, const char *version)
+{
+    const struct runtime_driver *driver = runtime_traits(agent->runtime);
+    struct cosmovisor *tree = &agent->guard.naming.tree;
+    if (driver->takes_image || has_program(agent))
+        return (struct ready_config){.driver_command = build_command};
+    bool has_file = driver->uses_tree && cosmovisor_find(tree, agent->settings, NULL) &&
+                    ready_is_binary_installed(tree, version);
+    return (struct ready_config){.tree = has_file ? tree : NULL};
 }
 
 const char *guard_ask_version_name(struct agent *agent, const char *version)
 {
-    static const struct fetch_source nowhere = {.info = "", .checksum = "", .trouble = ""};
-    struct guard_naming *naming = &agent->guard.naming;
-    if (strcmp(naming->version, version) != 0)
-        begin_question(agent, version);
-    if (!naming->ready)
-        return naming->name;
-    if (ready_get_state(naming->ready) == READY_NOTHING)
-        ready_poll_binary(naming->ready, version, &nowhere, true);
-    if (ready_get_state(naming->ready) == READY_TESTING)
-        return NULL;
-    text_fit(naming->name, sizeof naming->name, "%s", ready_get_version(naming->ready));
-    ready_destroy(&naming->ready);
-    return naming->name;
+    struct version_question *question = &agent->guard.naming.patch;
+    if (!*version)
+        return "";
+    if (strcmp(question->version, version) != 0)
+        begin_question(agent, question, version, choose_way_to_run(agent, version));
+    return poll_question(question);
+}
+
+const char *guard_ask_installed_name(struct agent *agent)
+{
+    struct version_question *question = &agent->guard.naming.installed;
+    if (!*question->version && has_program(agent))
+        begin_question(agent, question, INSTALLED,
+                       (struct ready_config){.driver_command = build_installed_command});
+    return poll_question(question);
+}
+
+void guard_forget_installed_name(struct agent *agent)
+{
+    forget_question(&agent->guard.naming.installed);
 }
 
 void guard_forget_version_name(struct agent *agent)
 {
-    struct guard_naming *naming = &agent->guard.naming;
-    ready_destroy(&naming->ready);
-    naming->version[0] = naming->name[0] = '\0';
+    forget_question(&agent->guard.naming.patch);
+    guard_forget_installed_name(agent);
 }

@@ -1,6 +1,7 @@
 #include "node/home/version_name.h"
 
 #include <jansson.h>
+#include <stdlib.h>
 #include <string.h>
 
 size_t version_name_char_size(char c)
@@ -41,4 +42,18 @@ bool version_name_differs(const char *name, const char *reported)
     const char *reported_number = find_version_number(reported, &reported_length);
     return number && reported_number &&
            (length != reported_length || strncmp(number, reported_number, length) != 0);
+}
+
+/* Returns the first part of the text's version number, or 0 if it has none. */
+static uint64_t read_major_number(const char *text)
+{
+    size_t length = 0;
+    const char *number = find_version_number(text, &length);
+    return number ? strtoull(number, NULL, 10) : 0;
+}
+
+bool version_name_is_ahead(const char *name, const char *reported, uint64_t app_version)
+{
+    return app_version > 0 && read_major_number(reported) == app_version &&
+           read_major_number(name) > app_version;
 }

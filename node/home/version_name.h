@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #define RUNTIME_TARGET_MAX 200 /* with its terminator, and where blanks and '%' take three bytes */
 #define VERSION_NAME_NONE "-"  /* stands for an empty name in the journal */
@@ -20,5 +21,10 @@ bool runtime_target_is_valid(const char *target);
 /* Returns whether both texts have a version number, and not the same one: "simd v1.2.4" differs from
  * "1.2.3", and "latest" from nothing. */
 bool version_name_differs(const char *name, const char *reported);
+
+/* Returns whether `name` is a release for a later app version than the node runs, on a chain that numbers
+ * its releases by that version. Such a binary can contain the present release, and then reports that
+ * one until the app version rises, as on Celestia. */
+bool version_name_is_ahead(const char *name, const char *reported, uint64_t app_version);
 
 #endif

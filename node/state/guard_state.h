@@ -185,12 +185,18 @@ struct guard_trial {
     uint64_t proof_height; /* a signature for this block proves an upgrade's version */
 };
 
-/* What the binary of a patch calls itself, and which version the node reports. */
-struct guard_naming {
+/* What a binary calls itself. */
+struct version_question {
     char version[RUNTIME_TARGET_MAX], name[RUNTIME_TARGET_MAX];
     struct ready *ready; /* while that binary is being asked */
+};
+
+/* The names of a patch and of the installed binary, and what the node was before the change. */
+struct guard_naming {
+    struct version_question patch, installed;
     struct cosmovisor tree;
-    char reported_before[64]; /* by the node, before the change; or "" */
+    char reported_before[64]; /* or "" */
+    uint64_t content_before;  /* the fingerprint of its executables; 0: unknown */
 };
 
 struct guard_state {

@@ -1,4 +1,5 @@
 /* Answers the questions about the agent's state that several of its parts have. */
+#include "node/chain/proposals.h"
 #include "node/state/state.h"
 
 #include <stdlib.h>
@@ -202,6 +203,12 @@ int64_t agent_pace_ms(const struct agent *agent)
 {
     int64_t ms = agent_block_ms(agent);
     return ms > 0 ? ms : settings_ms(agent->settings, SETTING_CHARTER_BLOCK_TIME);
+}
+
+uint64_t agent_find_signalled_height(const struct agent *agent)
+{
+    const struct chain_proposals *proposals = agent_facts(agent)->proposals;
+    return proposals && proposals->signal.height > 0 ? (uint64_t)proposals->signal.height + 1 : 0;
 }
 
 int64_t agent_measure_usual_gap_ms(const struct agent *agent)

@@ -2,6 +2,7 @@
  * owner.json. It outlasts the journal, which starts afresh after a fork to a new chain id.
  *
  *     {"era":500,"versions":[{"fingerprint":"18f2c4","era":500}],"owes_start":false,"lent":false,"held":false,
+ *      "watch":{"since":20,"height":504,"app_version":"2","early":0,"executed":500},
  *      "maintenance":{"reason":"a new disk","expected_ms":600000},
  *      "requests":[{"id":7,"owner":"operator","kind":"install","target":"v2","turn":true,"era":500,"stage":"done"},
  *                  {"id":8,"owner":"plan","kind":"install","target":"v3","turn":true,"era":500,"stage":"waiting","plan":"9c41e0"}]} */
@@ -71,6 +72,15 @@ static void parse_versions(const json_t *list, struct era_versions *versions)
     }
 }
 
+static struct era_watch parse_watch(const json_t *kept)
+{
+    return (struct era_watch){.since = (uint64_t)in_number(kept, "since"),
+                              .height = (uint64_t)in_number(kept, "height"),
+                              .app_version = in_fingerprint(kept, "app_version"),
+                              .early = (uint64_t)in_number(kept, "early"),
+                              .executed = (uint64_t)in_number(kept, "executed")};
+}
+
 /* Returns a number that changes with each flag of the record. */
 static uint32_t combine_flags(const struct agent *agent)
 {
@@ -93,6 +103,7 @@ void agent_load_record(struct agent *agent)
     agent->turn.kept.expected_ms = in_number(maintenance, "expected_ms");
     text_fit(agent->turn.reason, sizeof agent->turn.reason, "%s", in_text(maintenance, "reason"));
     parse_versions(json_object_get(file, "versions"), &agent->owner.versions);
+    agent->owner.versions.watch = parse_watch(json_object_get(file, "watch"));
     node->saved_flags = combine_flags(agent);
     json_decref(file);
 }
@@ -127,6 +138,15 @@ static json_t *build_versions_json(const struct era_versions *versions)
     return list;
 }
 
+/* An app version can be too large for a JSON number, so it is written in hex. */
+static json_t *build_watch_json(const struct era_watch *watch)
+{
+    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "since", json_number(watch->since), "height",
+                     json_number(watch->height), "app_version",
+                     json_fingerprint(watch->app_version), "early", json_number(watch->early),
+                     "executed", json_number(watch->executed));
+}
+
 static json_t *build_record_json(const struct agent *agent)
 {
     const struct owner_record *owner = &agent->owner;
@@ -134,11 +154,12 @@ static json_t *build_record_json(const struct agent *agent)
                               ? json_pack("{s:o, s:I}", "reason", json_text(agent->turn.reason),
                                           "expected_ms", (json_int_t)agent->turn.kept.expected_ms)
                               : NULL;
-    return json_pack("{s:o, s:o, s:b, s:b, s:b, s:o?, s:i, s:o}", "era",
+    return json_pack("{s:o, s:o, s:o, s:b, s:b, s:b, s:o?, s:i, s:o}", "era",
                      json_number(owner->requests.era), "versions",
-                     build_versions_json(&owner->versions), "owes_start", owner->owes_start, "lent",
-                     owner->is_lent, "held", agent->turn.kept.is_held, "maintenance", maintenance,
-                     "held_back_by", (int)agent->node.held_back_by, "requests",
+                     build_versions_json(&owner->versions), "watch",
+                     build_watch_json(&owner->versions.watch), "owes_start", owner->owes_start,
+                     "lent", owner->is_lent, "held", agent->turn.kept.is_held, "maintenance",
+                     maintenance, "held_back_by", (int)agent->node.held_back_by, "requests",
                      build_requests_json(&owner->requests));
 }
 
@@ -152,6 +173,8 @@ void agent_save_record(struct agent *agent)
     }
     *has_changed |= combine_flags(agent) != agent->node.saved_flags;
     agent->node.saved_flags = combine_flags(agent);
+    *has_changed |= agent->owner.versions.watch.has_changed;
+    agent->owner.versions.watch.has_changed = false;
     if (*has_changed)
         *has_changed =
             !record_save_part(agent_dir(agent), RECORD_OWNER, build_record_json(agent), NULL);

@@ -68,6 +68,7 @@ static void on_abci_info_answered(void *owner, const struct rpc_answer *answer)
         info.last_height > 0) {
         news = SIGHT_APPLIED;
         sight->applied = (uint64_t)info.last_height;
+        sight->app_version = info.app_version;
         sight_request_stored(agent);
     }
     tell_listener(agent, news, NULL);

@@ -28,6 +28,7 @@ struct node_sight {
     bool is_silent;           /* the latest question has failed */
     bool is_catching_up;
     char version[64];        /* the latest that it has reported, or "" */
+    uint64_t app_version;    /* of that answer */
     bool is_version_current; /* its present run has answered that question */
     int64_t version_due_ms;
     /* This hears the end of each question. `status` is NULL unless the news are of the store. */

@@ -454,6 +454,8 @@ int64_t agent_block_ms(const struct agent *agent);
 /* Returns the time between two blocks: the measured median, or the setting charter.block_time
  * before two blocks are known. */
 int64_t agent_pace_ms(const struct agent *agent);
+/* Returns the first block of the app version that the validators have signalled, or 0. */
+uint64_t agent_find_signalled_height(const struct agent *agent);
 /* Returns how long no block has come, if that is longer than `least_ms` and than is normal for this
  * chain. Otherwise it returns 0. */
 int64_t agent_silent_ms(const struct agent *agent, int64_t least_ms);

@@ -2,35 +2,67 @@
 #include <string.h>
 
 #include "node/base/disk.h"
+#include "node/binary/fingerprint.h"
 #include "node/home/halt_settings.h"
 #include "node/upgrade/internal.h"
 #include "proto/base/text.h"
 
 #define PAST_BLOCKS 2 /* after an upgrade's own, of which the old version can have one */
 
-/* Returns a number that stands for this version, or 0. It covers the file if cosmovisor's folders
- * have one. Elsewhere a word without a digit, such as "latest", names no particular version. */
-static uint64_t fingerprint_version(const struct agent *agent, const char *version)
+/* Writes the path of the version's binary, if cosmovisor's folders have one. */
+static bool find_binary(const struct agent *agent, const char *version,
+                        char path[COSMOVISOR_PATH_MAX])
 {
     struct cosmovisor tree;
-    char path[COSMOVISOR_PATH_MAX];
-    if (!*version)
-        return 0;
-    if (runtime_traits(agent->runtime)->uses_tree &&
-        cosmovisor_find(&tree, agent->settings, NULL) &&
-        cosmovisor_binary(&tree, version, path, NULL))
-        return disk_fingerprint_file(path);
-    return strpbrk(version, "0123456789") ? text_hash(version) : 0;
+    return *version && runtime_traits(agent->runtime)->uses_tree &&
+           cosmovisor_find(&tree, agent->settings, NULL) &&
+           cosmovisor_binary(&tree, version, path, NULL);
 }
 
-/* The operator's commands do not tell what they have installed, so the trial's name has to do. */
+/* Returns the fingerprint of the version's folder or image, or 0 if it has neither. Release 0.3.0 has
+ * listed a folder by the inode and time of its binary. */
+static uint64_t fingerprint_content(const struct agent *agent, const char *version)
+{
+    const struct era_versions *versions = &agent->owner.versions;
+    char path[COSMOVISOR_PATH_MAX];
+    if (!find_binary(agent, version, path))
+        return *version && runtime_traits(agent->runtime)->takes_image ? text_hash(version) : 0;
+    uint64_t content = fingerprint_read_version(path), file = disk_fingerprint_file(path);
+    bool is_listed_as_file =
+        era_knows_version(versions, file) && !era_knows_version(versions, content);
+    return content == 0 || is_listed_as_file ? file : content;
+}
+
+/* Returns a number that stands for the version that runs, or 0. The operator's commands do not tell what
+ * they have installed, so the trial's name has to do; one without a digit, such as "latest", names no
+ * particular version. No request is refused by that. */
 static uint64_t fingerprint_running_version(const struct agent *agent)
 {
     const struct life *life = &agent->owner.life;
     const char *version = runtime_version(agent->runtime);
     if (!*version && life->stage == LIFE_ON_TRIAL && !life->has_switched)
         version = life->version;
-    return fingerprint_version(agent, version);
+    uint64_t content = fingerprint_content(agent, version);
+    return content == 0 && strpbrk(version, "0123456789") ? text_hash(version) : content;
+}
+
+/* Notes that the running version follows the chain. If it is listed by its file, it gets the fingerprint of its content. */
+static void note_running_version(struct agent *agent)
+{
+    struct owner_record *owner = &agent->owner;
+    char path[COSMOVISOR_PATH_MAX];
+    if (find_binary(agent, runtime_version(agent->runtime), path))
+        owner->requests.has_changed |= era_rename_version(
+            &owner->versions, disk_fingerprint_file(path), fingerprint_read_version(path));
+    owner->requests.has_changed |=
+        era_note_version(&owner->versions, fingerprint_running_version(agent), owner->requests.era);
+}
+
+/* Returns whether the headers that would show the era's upgrade as executed have been read (E3). */
+static bool has_read_first_headers(const struct agent *agent)
+{
+    return agent->upgrade->timed ||
+           agent->owner.versions.watch.height > agent->owner.requests.era + PAST_BLOCKS;
 }
 
 bool era_has_node_entered(const struct agent *agent)
@@ -57,11 +89,10 @@ void era_follow_node(struct agent *agent)
     if (plan)
         requests_enter_era(&owner->requests, (uint64_t)plan->upgrade_time_s);
     if (rose_ms <= agent->upgrade->era_seen_ms || rose_ms < agent->queries.node_started_ms ||
-        !era_has_node_entered(agent))
+        !era_has_node_entered(agent) || !has_read_first_headers(agent))
         return;
     agent->upgrade->era_seen_ms = rose_ms;
-    owner->requests.has_changed |=
-        era_note_version(&owner->versions, fingerprint_running_version(agent), owner->requests.era);
+    note_running_version(agent);
 }
 
 bool era_has_running_version(const struct agent *agent)
@@ -83,5 +114,5 @@ bool era_rules_out_version(const struct agent *agent, const char *version)
     bool has_returned = !agent->upgrade->timed && ((height > 0 && height < era) ||
                                                    halt_settings_skip_height(agent->settings, era));
     return !has_returned &&
-           era_has_ended_for(&agent->owner.versions, fingerprint_version(agent, version));
+           era_has_ended_for(&agent->owner.versions, fingerprint_content(agent, version));
 }

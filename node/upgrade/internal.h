@@ -91,7 +91,8 @@ bool era_has_running_version(const struct agent *agent);
 /* Returns whether it has done so only before that upgrade. */
 bool era_is_running_version_earlier(const struct agent *agent);
 /* Returns whether this version, as runtime_version() would name it, is from an era that has ended. It
- * is not if the node's data are from before the latest upgrade, or the node is set to skip that. */
+ * is not if the node's data are from before the latest upgrade, or the node is set to skip that.
+ * Neither is a version of which only the name is known. */
 bool era_rules_out_version(const struct agent *agent, const char *version);
 
 /* --- next_binary.c --- */

@@ -6,6 +6,7 @@ The other nodes continue at the height, so a block too many would be there to ex
 """
 import json
 import re
+import shutil
 import subprocess
 import unittest
 from pathlib import Path
@@ -102,6 +103,10 @@ class Crossing(Case):
         self.wait_state("gone")
         self.net.wait_height(self.world.head() + 8)
         self.assert_refused("reboot --to p1", "before the chain's latest upgrade.*--force")
+        copy = self.world.program_of(0, "copy")
+        copy.parent.mkdir(parents=True)
+        shutil.copy(self.world.program_of(0, "p1"), copy)
+        self.assert_refused("reboot --to copy", "before the chain's latest upgrade.*--force")
         self.assertEqual(self.type("reboot --to p1 --force").returncode, 0)
 
     def test_what_would_go_unnoticed_is_said_beforehand(self) -> None:

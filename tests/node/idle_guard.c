@@ -185,6 +185,11 @@ const char *guard_ask_version_name(struct agent *a, const char *version)
     return "";
 }
 
+void guard_take_header(struct agent *a, struct height height, uint64_t app_version)
+{
+    (void)a, (void)height, (void)app_version;
+}
+
 void guard_forget_version_name(struct agent *a)
 {
     (void)a;

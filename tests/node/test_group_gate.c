@@ -186,11 +186,33 @@ static void only_version_numbers_tell_versions_apart(void **state)
     assert_false(version_name_differs("1.2.3", ""));
 }
 
+static void a_binary_for_a_later_app_version_can_report_the_present_one(void **state)
+{
+    (void)state;
+    struct runtime_driver driver = {.runs_commands = true};
+    struct runtime installing = {.driver = &driver, .target = "v9.0.4"};
+    struct group_member *member = &group.rule.members[OTHER];
+    join_group();
+    desk_agent->runtime = &installing;
+    group.wanted = get_ms_ago(40);
+    group.facts[OTHER] = (struct member_facts){.version = "8.0.8", .is_version_current = true};
+    member->went_down = get_ms_ago(30);
+    member->version = member->version_before = 1;
+    group_compare_versions(desk_agent);
+    assert_true(member->lacks_target);
+    group.facts[OTHER].app_version = 8;
+    group_compare_versions(desk_agent);
+    assert_true(!member->lacks_target && group_is_blind_to_versions(desk_agent));
+    assert_false(version_name_is_ahead("8.0.9", "8.0.8", 8));
+    assert_false(version_name_is_ahead("9.0.4", "8.0.8", 1));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, desk_begin, leave_group)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_version_numbers_tell_versions_apart),
+        TEST(a_binary_for_a_later_app_version_can_report_the_present_one),
         TEST(only_an_accepted_reboot_forgives_a_loss),
         TEST(a_suspended_core_forgives_no_loss),
         TEST(a_request_from_the_journal_is_as_old_as_the_agent),

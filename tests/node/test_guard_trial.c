@@ -433,6 +433,31 @@ static void a_first_installation_at_the_height_is_undone(void **state)
     assert_int_equal(ask_for(STEP_RESTORE), STEP_RESTORE);
 }
 
+static void no_rollback_crosses_a_rise_of_the_app_version(void **state)
+{
+    (void)state;
+    strcpy(runtime.previous, "v1");
+    begin_install();
+    assert_int_equal(ask_for(STEP_START), STEP_START);
+    poll_at_height(UPGRADE - 10, 0);
+    guard_take_header(agent, height_at(UPGRADE - 1), 8);
+    agent->guard.progress.height = UPGRADE;
+    guard_take_header(agent, height_at(UPGRADE), 9);
+    reload_record();
+    poll_at_height(UPGRADE + 20, 0);
+    assert_int_equal(agent->owner.requests.era, UPGRADE);
+    agent->core.memory.failed = true;
+    assert_int_equal(ask_for(STEP_RESTORE), STEP_START);
+}
+
+static void a_switch_begins_an_era_without_a_plan(void **state)
+{
+    (void)state;
+    agent->owner.life = (struct life){.stage = LIFE_FINAL, .upgrade = {"v2", UPGRADE}};
+    poll_at_height(UPGRADE - 5, 0);
+    assert_int_equal(agent->owner.requests.era, UPGRADE);
+}
+
 static const char *installed;
 
 static const char *get_installed(void *state)
@@ -455,6 +480,48 @@ static void a_version_by_hand_stays_although_its_name_begins_like_the_failed_one
     assert_int_equal(ask_for(STEP_RESTORE), STEP_RESTORE);
     installed = "v2.1";
     assert_int_equal(ask_for(STEP_RESTORE), STEP_START);
+}
+
+/* --- what runs --- */
+
+static int leave_loop(zloop_t *loop, int timer, void *owner)
+{
+    (void)loop, (void)timer, (void)owner;
+    return -1;
+}
+
+/* Returns whether an install of v9.0.4 counts as ignored if the node still reports 8.0.8, and the
+ * operator's program has this version as the installed one. */
+static bool is_install_ignored(const char *in_place, uint64_t app_version)
+{
+    struct settings *settings = (struct settings *)agent->settings;
+    const struct guard_naming *naming = &agent->guard.naming;
+    struct fault fault;
+    assert_int_equal(setenv("IN_PLACE", in_place, 1), 0);
+    assert_true(settings_read_flag(settings, SETTING_RUNTIME_DRIVER, "command", &fault));
+    assert_true(settings_read_flag(settings, SETTING_COMMAND_PROGRAM,
+                                   "sh -c 'echo ${STAGGER_TURN_TARGET:-$IN_PLACE}'", &fault));
+    driver.reinit = SETTING_COMMAND_REINIT;
+    driver.program = SETTING_COMMAND_PROGRAM;
+    agent->sight = (struct node_sight){
+        .version = "8.0.8", .app_version = app_version, .is_version_current = true};
+    guard_note_running_binary(agent, true);
+    const char *failure = guard_find_ignored_install(agent, "v9.0.4");
+    while (naming->patch.ready || naming->installed.ready) {
+        zloop_timer(agent->loop, 10, 1, leave_loop, NULL);
+        zloop_start(agent->loop);
+        failure = guard_find_ignored_install(agent, "v9.0.4");
+    }
+    (void)file_remove(agent_dir(agent), "upgrade.log");
+    return failure != NULL;
+}
+
+static void the_previous_report_is_right_only_for_a_binary_that_contains_it(void **state)
+{
+    (void)state;
+    assert_true(is_install_ignored("8.0.8", 0));
+    assert_true(is_install_ignored("8.0.8", 8));
+    assert_false(is_install_ignored("9.0.4", 8));
 }
 
 /* --- a waived budget --- */
@@ -555,9 +622,12 @@ int main(void)
         TEST(a_cancelled_plan_bars_no_return),
         TEST(a_failed_installation_leads_not_back_over_the_height),
         TEST(the_operator_can_return_over_the_height),
+        TEST(no_rollback_crosses_a_rise_of_the_app_version),
+        TEST(a_switch_begins_an_era_without_a_plan),
         TEST(a_first_installation_at_the_height_is_undone),
         TEST(a_version_by_hand_stays_although_its_name_begins_like_the_failed_one),
         TEST(a_switch_of_an_earlier_release_continues),
+        TEST(the_previous_report_is_right_only_for_a_binary_that_contains_it),
         TEST(a_waiver_lasts_as_long_as_its_request),
         TEST(a_request_that_replaces_a_waived_one_has_a_budget),
         TEST(a_node_is_in_sync_only_after_a_recent_block),

@@ -115,10 +115,14 @@ static void eras_outlast_the_agent(void **state)
     (void)state;
     era_note_version(&agent->owner.versions, UINT64_MAX, 0);
     agent->owner.requests.has_changed = era_note_version(&agent->owner.versions, 0, 500);
+    agent->owner.versions.watch = (struct era_watch){1, 2, UINT64_MAX, 4, 5, true};
     agent_save_record(agent);
     agent->owner = (struct owner_record){.owes_start = false};
     agent_load_record(agent);
     assert_true(era_has_ended_for(&agent->owner.versions, UINT64_MAX));
+    const struct era_watch *watch = &agent->owner.versions.watch;
+    assert_true(watch->since == 1 && watch->height == 2 && watch->app_version == UINT64_MAX);
+    assert_true(watch->early == 4 && watch->executed == 5);
 }
 
 static void owner_and_outcome_outlast_the_agent(void **state)

@@ -7,6 +7,7 @@ from .excuses import excuse
 from .facts import Violation, Violations, find_event, list_earlier_runs
 
 LAST_BLOCKS = 2  # by so many the data of a halt can differ from its height
+SCRIPTED_DRIVERS = ("command", "systemd")  # on a single host, a script installs their versions
 
 
 def is_new(run: Run) -> bool:
@@ -26,10 +27,11 @@ def has_crossed_height(history: History, run: Run, height: int) -> bool:
 
 def is_asked_for(history: History, run: Run, since: float) -> bool:
     """Returns whether the operator has asked for this version since that time, with --force. Without it he can only ask for one that has
-    never run, since the agent cannot know its era."""
+    never run, or of which the agent has only the name, since it cannot know the era of those."""
     has_run = any(other.version == run.version for other in list_earlier_runs(history, run))
+    is_known = has_run and history.driver not in SCRIPTED_DRIVERS
     requests = [command for command in history.find_commands(since, run.at, "reboot") if command.target == run.version.name]
-    return any("--force" in command.line or not has_run for command in requests)
+    return any("--force" in command.line or not is_known for command in requests)
 
 
 def list_returns(history: History, height: int) -> Violations:
