@@ -16,7 +16,7 @@ static enum coord_reason take_errand(struct step *s, enum coord_errand errand, i
     if (out && errand == ERRAND_MAINTENANCE && m->errand == errand)
         return REASON_NONE; /* it is paused already */
     if (errand == ERRAND_MAINTENANCE && m->errand != errand && m->state > COORD_OFFLINE &&
-        s->c->policy->keeps_force)
+        s->c->policy->ends_return)
         m->forced = false; /* that was said of the turn that is ending */
     if (errand == ERRAND_MAINTENANCE && m->errand == ERRAND_REBOOT)
         m->later_ms = m->expected_ms + 1; /* the reboot comes after it */
@@ -116,11 +116,11 @@ static enum coord_reason force_during_return(struct step *s, int64_t expected_ms
 static enum coord_reason force_during_turn(struct step *s, int64_t expected_ms)
 {
     struct coord_memory *m = &s->c->memory;
-    bool keeps_force = s->c->policy->keeps_force;
-    if (keeps_force && m->state != COORD_OFFLINE && !change_is_useless(s))
+    bool ends_return = s->c->policy->ends_return;
+    if (ends_return && m->state != COORD_OFFLINE && !change_is_useless(s))
         return force_during_return(s, expected_ms);
     enum coord_reason reason = take_errand(s, ERRAND_MAINTENANCE, expected_ms);
-    if (keeps_force && reason == REASON_NONE && m->step == STEP_STOP)
+    if (ends_return && reason == REASON_NONE && m->step == STEP_STOP)
         m->forced = s->dirty = true;
     return reason;
 }
@@ -179,7 +179,7 @@ void command_tell_force_given_up(struct step *s, enum coord_reason reason)
 
 bool command_owes_force(const struct coord *c)
 {
-    return c->policy->keeps_force && c->memory.forced && c->memory.errand == ERRAND_MAINTENANCE;
+    return c->policy->ends_return && c->memory.forced && c->memory.errand == ERRAND_MAINTENANCE;
 }
 
 void command_repeat_forced_stop(struct step *s)

@@ -137,8 +137,9 @@ struct coord_policy {
     /* Neither a signature nor an upgrade ends a maintenance while the node is down, and a node that
      * has just started is not mute. A turn does not end by an old signature. False only in older journals. */
     bool heeds_node;
-    /* A pause by force begins, is repeated or is refused, and never waits for a turn. False only in older journals. */
-    bool keeps_force;
+    /* A pause by force begins, is repeated or is refused, and never waits for a turn. Nor does a restart wait behind the return of a
+     * node that the host reports as halted. False only in older journals. */
+    bool ends_return;
 };
 
 struct coord_policy coord_policy_default(void);

@@ -29,7 +29,7 @@ struct coord_policy coord_policy_default(void)
         .trial = true,
         .needs_new_signature = true,
         .heeds_node = true,
-        .keeps_force = true,
+        .ends_return = true,
     };
 }
 

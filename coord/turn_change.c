@@ -101,6 +101,16 @@ static bool is_change_overdue(const struct coord *c)
            (installs || (m->trial && m->step == STEP_START));
 }
 
+/* Returns whether a restart waits behind a return that cannot end, as the host has reported since the request. */
+static bool is_return_hopeless(const struct step *s)
+{
+    const struct coord *c = s->c;
+    const struct coord_memory *m = &c->memory;
+    return c->policy->ends_return && m->errand == ERRAND_REBOOT && m->state == COORD_SYNCING &&
+           !m->trial && m->step != STEP_RESTORE && !m->held && !c->store_broken &&
+           coord_has_halted(c) && change_is_useless(s);
+}
+
 /* Checks the version on trial at every event: accepts it, rolls it back, or keeps its node
  * running. During a maintenance the trial waits until the operator hands the node back. */
 void change_look(struct step *s)
@@ -110,6 +120,8 @@ void change_look(struct step *s)
     bool in_step = turn_node_in_step(c, s->view);
     bool lasts = has_run_long_enough(c);
     resume_trial(s);
+    if (is_return_hopeless(s))
+        change_begin(s);
     if (is_change_overdue(c)) {
         if (m->step == STEP_REINIT)
             c->memory.errand = ERRAND_NONE;

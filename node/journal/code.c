@@ -247,7 +247,7 @@ void code_later(struct code *code, struct coord_policy *p, struct coord *c)
     there = !code->reading || code->at < code->size;
     p->heeds_node = there && code_flag(code, p->heeds_node);
     there = !code->reading || code->at < code->size;
-    p->keeps_force = there && code_flag(code, p->keeps_force);
+    p->ends_return = there && code_flag(code, p->ends_return);
 }
 
 static void code_self(struct code *code, struct coord_self *s)

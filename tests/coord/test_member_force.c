@@ -19,11 +19,11 @@ static int close_world(void **state)
     return 0;
 }
 
-static struct member_world *begin_on_chain(enum chain_kind chain, bool keeps_force)
+static struct member_world *begin_on_chain(enum chain_kind chain, bool ends_return)
 {
     struct world_setup setup = world_usual();
     setup.chain = chain;
-    setup.policy.keeps_force = keeps_force;
+    setup.policy.ends_return = ends_return;
     return world_begin(&world, &setup);
 }
 
@@ -47,9 +47,9 @@ static bool reaches_maintenance(struct member_world *w)
 
 /* Plays a maintenance up to the return of its node. */
 static struct member_world *begin_return(enum chain_kind chain, enum coord_command first,
-                                         bool keeps_force)
+                                         bool ends_return)
 {
-    struct member_world *w = begin_on_chain(chain, keeps_force);
+    struct member_world *w = begin_on_chain(chain, ends_return);
     world_command(w, first, WORLD_WORK_MS);
     while (world_state(w) != COORD_SETTLING)
         advance_turn(w);
@@ -93,6 +93,24 @@ static void force_in_a_return_stops_no_chain(void **state)
     world_command(w, COMMAND_FORCE, WORLD_WORK_MS);
     assert_true(world_told(w, coord_reason_sentence(REASON_LAST_MEMBER)));
     assert_true(w->node.up);
+}
+
+/* The node is the only source of blocks, so the last one still has the validator's signature. */
+static void a_restart_ends_a_return_that_cannot_end(void **state)
+{
+    (void)state;
+    for (int ends_return = 0; ends_return <= 1; ends_return++) {
+        struct member_world *w = begin_on_chain(CHAIN_OPEN, ends_return);
+        world_command(w, COMMAND_PAUSE, WORLD_WORK_MS);
+        advance_turn(w);
+        w->node.catching_up = true;
+        world_command(w, COMMAND_UNPAUSE, 0);
+        world_command(w, COMMAND_REBOOT, WORLD_WORK_MS);
+        assert_int_equal(world_state(w), COORD_SYNCING);
+        assert_int_equal(coord_memory(&w->core)->errand, ERRAND_REBOOT);
+        world_event(w, (struct coord_event){.kind = EVENT_NODE, .node = {.halted = true}});
+        assert_int_equal(coord_memory(&w->core)->errand, ends_return ? ERRAND_NONE : ERRAND_REBOOT);
+    }
 }
 
 /* The caller checks the permit again just before the stop, unless the memory says that it is forced. */
@@ -164,6 +182,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(force_is_obeyed_or_refused_in_every_state),
         TEST(force_in_a_return_stops_no_chain),
+        TEST(a_restart_ends_a_return_that_cannot_end),
         TEST(force_on_a_node_that_catches_up_needs_no_permit),
         TEST(a_forced_stop_that_fails_is_repeated),
         TEST(a_plain_pause_inherits_no_force),
