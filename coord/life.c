@@ -46,6 +46,18 @@ static bool is_way_back_on_trial(const struct life *life)
            *life->version && strcmp(life->version, life->way_back.previous) == 0;
 }
 
+bool life_runs_own_version(const struct life *life, uint64_t era)
+{
+    const struct way_back *way = &life->way_back;
+    return way->is_by_hand && way->stage == WAY_BACK_OPEN && way->era == era &&
+           life->seen.content != 0;
+}
+
+bool life_returns_in_place(const struct life *life)
+{
+    return *life->way_back.previous && strcmp(life->way_back.previous, life->way_back.patch) == 0;
+}
+
 const char *life_get_older_backup(const struct life *life)
 {
     const struct way_back *way = &life->way_back;
@@ -114,7 +126,8 @@ static enum life_event judge_stop(const struct life *life, const struct life_sig
 static enum life_event judge_install(const struct life *life, const struct life_sight *sight)
 {
     if (life->wants_return && life_is_way_back_queued(life, sight->target, sight->is_reboot))
-        return *sight->target ? LIFE_TAKE_WAY_BACK : LIFE_TAKE_UNNAMED_WAY_BACK;
+        return *sight->target && !life_returns_in_place(life) ? LIFE_TAKE_WAY_BACK
+                                                              : LIFE_TAKE_UNNAMED_WAY_BACK;
     bool is_undone = life->stage == LIFE_ON_TRIAL && life->wants_return &&
                      (!*sight->target || is_target_previous(sight));
     if (life->stage == LIFE_RETURNING || is_undone || replaces_silent_version(life, sight))
@@ -175,6 +188,9 @@ enum life_event life_judge_success(const struct life *life, const struct life_si
 
 enum life_event life_judge_rest(const struct life *life, const struct life_sight *sight)
 {
+    if (life->stage == LIFE_PROVEN && sight->content != 0 && sight->content != life->seen.content &&
+        !sight->has_reached_upgrade)
+        return life->seen.content == 0 ? LIFE_IS_SEEN : LIFE_INSTALLED_BY_HAND;
     if (life->stage == LIFE_REQUESTED && (!sight->is_turn_offline || sight->is_in_maintenance))
         return LIFE_TURN_ENDS;
     if (life->stage == LIFE_ON_TRIAL && sight->has_passed && !life->wants_return)
@@ -198,8 +214,9 @@ static enum life_undo judge_way_back(const struct life *life, const struct life_
     if (way->stage == WAY_BACK_NONE ||
         (*sight->installed && strcmp(sight->installed, way->patch) != 0))
         return UNDO_NOT_WITHOUT_PATCH;
-    if (strcmp(way->previous, way->patch) == 0)
-        return UNDO_NOT_IN_PLACE;
+    if (life_returns_in_place(life))
+        return way->is_by_hand && wish->has_files && !wish->wants_data ? UNDO_FILES
+                                                                       : UNDO_NOT_IN_PLACE;
     if (!*way->previous && !(wish->wants_data && wish->can_restore))
         return UNDO_NOT_WITHOUT_NAME;
     return wish->wants_data && !wish->has_backup ? UNDO_NOT_WITHOUT_BACKUP : UNDO_PATCH;
@@ -250,6 +267,26 @@ static void keep_patch(struct life *life, const struct life_sight *sight)
         life->way_back.stage = WAY_BACK_USED;
     else if (life_is_patch_on_trial(life, sight) && !is_repeated)
         life->way_back = way;
+}
+
+static void note_seen(struct life *life, const struct life_sight *sight)
+{
+    life->seen = (struct life_seen){.content = sight->content, .era = sight->era};
+    snprintf(life->seen.name, sizeof life->seen.name, "%s", sight->installed);
+}
+
+/* Makes the version that was seen last the previous one. No backup was made of its data. */
+static void keep_own_version(struct life *life, const struct life_sight *sight)
+{
+    const struct life_sight before = {.installed = sight->installed,
+                                      .previous = life->seen.name,
+                                      .backup = "",
+                                      .era = life->seen.era};
+    life->version[0] = '\0';
+    life->way_back = describe_way_back(life, &before, WAY_BACK_OPEN);
+    life->way_back.is_by_hand = true;
+    life->has_switched &= !*sight->installed;
+    note_seen(life, sight);
 }
 
 /* Notes that the patch on trial is undone. A rollback gives up what is installed, unless that is the previous version already. */
@@ -354,6 +391,7 @@ static void begin_switch(struct life *life, const struct life_sight *sight)
 static void begin_upgrade_install(struct life *life, const struct life_sight *sight)
 {
     life->owed = STEP_REINIT;
+    life->past_ns = sight->upgrade.asked_ns;
     close_way_back(life, sight);
 }
 
@@ -412,6 +450,8 @@ const struct life_row life_table[] = {
     {ON_TRIAL, LIFE_PASSES, LIFE_PROVEN, STEP_NONE, keep_patch},
     {RETURNING, LIFE_RESTORED_BY_HAND, LIFE_PROVEN, STEP_NONE, NULL},
     {RETURNING, LIFE_ROLLBACK_IS_DROPPED, LIFE_ON_TRIAL, STEP_NONE, NULL},
+    {PROVEN, LIFE_IS_SEEN, STAYS, STEP_NONE, note_seen},
+    {PROVEN, LIFE_INSTALLED_BY_HAND, STAYS, STEP_NONE, keep_own_version},
     {CHANGING, LIFE_OVERTAKEN, LIFE_PROVEN, STEP_NONE, NULL},
     {PROVEN | CHANGING, LIFE_UPGRADE_IS_NEEDED, STAYS, STEP_NONE, note_upgrade},
     {FINAL, LIFE_UPGRADE_IS_NEEDED, LIFE_PROVEN, STEP_NONE, note_upgrade},
@@ -447,6 +487,16 @@ bool life_begins_change(const struct life *life, enum life_event event)
     return event == LIFE_STOP_FOR_SUCCESSOR || (life->stage == LIFE_PROVEN && asks_for_change);
 }
 
+/* Returns whether the agent itself changes the version, or has found an upgrade's. A plain restart does not. */
+static bool replaces_version(const struct life *life, const struct life_sight *sight,
+                             const struct life_row *row)
+{
+    if (row->step == STEP_RESTORE || row->next == LIFE_FINAL || row->event == LIFE_LAUNCH ||
+        row->event == LIFE_REPLACED_BY_HAND)
+        return true;
+    return life_keeps_previous(life) && (*life->version || sight->leads_back);
+}
+
 void life_take_event(struct life *life, const struct life_sight *sight, enum life_event event)
 {
     const struct life_row row = life_find_row(life->stage, event);
@@ -458,6 +508,8 @@ void life_take_event(struct life *life, const struct life_sight *sight, enum lif
     if (row.step == STEP_REINIT &&
         *sight->installed) /* such a driver keeps an upgrade's version as the previous one */
         life->has_switched = false;
+    if (replaces_version(life, sight, &row))
+        life->seen.content = 0;
     if (row.note)
         row.note(life, sight);
     if (ends_change && !is_postponed)

@@ -49,6 +49,14 @@ struct way_back {
     char previous[REQUEST_VERSION_MAX]; /* "": only the operator's commands know it */
     char backup[LIFE_BACKUP_MAX];
     uint64_t era;
+    bool is_by_hand; /* a person has installed the patch, outside a turn */
+};
+
+/* The proven version, as it was last seen to run. */
+struct life_seen {
+    char name[REQUEST_VERSION_MAX];
+    uint64_t content; /* 0: it has not been seen since the agent has installed it */
+    uint64_t era;     /* in which it was first seen */
 };
 
 /* The record. It outlasts turns, maintenances and the agent. All zero is a node that the agent has never changed. */
@@ -59,6 +67,7 @@ struct life {
     bool wants_return; /* the operator has asked for the previous version, with its data */
     bool has_switched; /* the latest version that the agent knows of was installed at a height */
     struct way_back way_back;
+    struct life_seen seen;
     /* The latest upgrade at a height that the node has needed. */
     struct height_plan upgrade;
     bool is_upgraded;          /* a version is installed for it, or the node has passed it */
@@ -94,6 +103,7 @@ struct life_sight {
     bool works;          /* the validator signs with it, or the sentry is in sync */
     bool has_fixed_node; /* it works, and the previous one was stuck */
     bool has_passed;
+    uint64_t content; /* a fingerprint of what the node was last started with; 0: unknown */
     bool runs;
     /* The chain. */
     uint64_t era;
@@ -125,6 +135,8 @@ enum life_event {
     LIFE_PASSES,
     LIFE_RESTORED_BY_HAND,
     LIFE_ROLLBACK_IS_DROPPED,
+    LIFE_IS_SEEN,
+    LIFE_INSTALLED_BY_HAND,
     LIFE_OVERTAKEN, /* after LIFE_GIVE_UP_TOO_LATE, the node has been started as it is */
     /* An upgrade comes. */
     LIFE_UPGRADE_IS_NEEDED, /* and the node's upgrade-info.json does not say so */
@@ -144,6 +156,7 @@ enum life_event {
 enum life_undo {
     UNDO_TRIAL, /* the version on trial is given up */
     UNDO_PATCH, /* a turn takes the way back */
+    UNDO_FILES, /* it restores the files that a person has replaced */
     UNDO_IS_UNDER_WAY,
     UNDO_NOT_ACROSS_UPGRADE,
     UNDO_NOT_BEFORE_REQUEST, /* a different version waits for its turn */
@@ -161,6 +174,7 @@ struct life_wish {
     /* These are about the way back. */
     bool is_obsolete; /* an upgrade has replaced its version */
     bool has_backup, can_restore;
+    bool has_files; /* the agent has a copy of the folder, and that differs from it */
 };
 
 struct life_row {
@@ -243,6 +257,10 @@ bool life_begins_change(const struct life *life, enum life_event event);
 bool life_has_other_version(const struct life *life, const struct life_sight *sight);
 /* Returns whether a version is on trial, and not a restart that the restore command could undo. */
 bool life_is_patch_on_trial(const struct life *life, const struct life_sight *sight);
+/* Returns whether the present version is one that a person has installed in this era. */
+bool life_runs_own_version(const struct life *life, uint64_t era);
+/* Returns whether the way back leads to earlier files of the same folder. */
+bool life_returns_in_place(const struct life *life);
 /* Returns whether the turn is the one that `stagger rollback` has asked for after a trial. */
 bool life_is_way_back_queued(const struct life *life, const char *target, bool is_reboot);
 

@@ -145,6 +145,9 @@ bool agent_hears_commands(const struct agent *agent);
 /* The request is a release for which the node has stopped. Where all have, nobody tells anything of the chain. */
 bool agent_needs_no_chain(const struct agent *agent, const struct agent_request *request);
 
+/* Returns whether the request takes the node from an upgrade that has failed (`can-overrule`). */
+bool agent_rescues_node(const struct agent *agent, const struct agent_request *request);
+
 /* The request is a `cancel` that takes a turn of its own to bring the previous version back. */
 bool agent_cancels_version(const struct agent *agent, const struct agent_request *request);
 

@@ -233,7 +233,7 @@ json_t *agent_judge_checked_reboot(struct agent *agent, const struct agent_reque
 {
     const char *target = request->target;
     json_t *early = refuse_unfit_target(agent, request);
-    if (early || target_needs_no_turn(agent, target))
+    if (early || target_needs_no_turn(agent, target, request->force))
         return early;
     early = answer_without_turn(agent, request);
     if (early || !request->dry_run || !agent_undoes_own_turn(agent, request))
@@ -242,16 +242,24 @@ json_t *agent_judge_checked_reboot(struct agent *agent, const struct agent_reque
     return refusal != REASON_NONE ? refuse_for_core(agent, refusal) : NULL;
 }
 
-static json_t *install_without_turn(struct agent *agent, const char *target)
+/* Such a request has passed a maintenance only with --end-maintenance. */
+static json_t *install_without_turn(struct agent *agent, const struct agent_request *request)
 {
+    struct coord_event unpause = event_of(COMMAND_UNPAUSE, 0);
     struct fault fault;
     const char *note =
-        target_is_awaited(agent)
-            ? "the upgrade waits for this: it is installed now, without a turn; `stagger upgrade status` shows how it goes"
-            : "the node has stopped for this: the new version is installed now, and starts when halt-height is removed from its settings";
-    return target_install(agent, target, &fault)
-               ? json_pack("{s:b, s:s}", "ok", 1, "note", note)
-               : json_refusal(COMMAND_FAILED, "store", "%s", fault.text);
+        "the node has stopped for this: the new version is installed now, and starts when halt-height is removed from its settings";
+    if (request->force && target_overrules(agent, request->target, true))
+        note =
+            "it is installed now, without a turn; if the node halts for the upgrade again, that is repeated. An earlier version does not halt at a height that was only announced";
+    else if (target_is_awaited(agent) || target_overrules(agent, request->target, false))
+        note =
+            "the upgrade waits for this: it is installed now, without a turn; `stagger upgrade status` shows how it goes";
+    if (!target_install(agent, request->target, request->force, &fault))
+        return json_refusal(COMMAND_FAILED, "store", "%s", fault.text);
+    if (agent_is_in_maintenance(agent) && life_owes_install(&agent->owner.life))
+        agent_event(agent, &unpause);
+    return json_pack("{s:b, s:s}", "ok", 1, "note", note);
 }
 
 /* The turn installs it, unless something stands against that by now. The predecessor of a version on trial returns with its data: at
@@ -263,8 +271,8 @@ static json_t *aim_reboot(struct agent *agent, const struct agent_request *reque
     json_t *early = agent_judge_checked_reboot(agent, request);
     if (early)
         return early;
-    if (target_needs_no_turn(agent, request->target))
-        return install_without_turn(agent, request->target);
+    if (target_needs_no_turn(agent, request->target, request->force))
+        return install_without_turn(agent, request);
     back.question = ASK_CANCEL;
     if (agent_undoes_own_turn(agent, request))
         return obey(agent, &back, agent_rehearse(agent, COMMAND_CANCEL));
@@ -422,6 +430,32 @@ static json_t *restart_at_once(struct agent *agent, const struct agent_request *
     return object;
 }
 
+/* Returns whether `pause --force` has to do without the chain: its upgrade has failed, and no block would take its transaction, or the
+ * others would lack this validator, which signs nothing anyway. */
+static bool pauses_alone(const struct agent *agent, const struct agent_request *request)
+{
+    return request->question == ASK_PAUSE && agent_rescues_node(agent, request) &&
+           coord_between_turns(agent->core.memory.state) &&
+           (agent_rehearse(agent, COMMAND_FORCE) != REASON_NONE ||
+            (!settings_watches_only(agent->settings) &&
+             guard_judge_chain(agent) != VERDICT_CHAIN_MOVES));
+}
+
+/* Begins that maintenance as on a halted chain, which needs no turn. */
+static json_t *pause_alone(struct agent *agent, struct control_client *client,
+                           const struct agent_request *request)
+{
+    struct agent_request plain = *request;
+    struct coord_event halted = {
+        .kind = EVENT_NODE,
+        .node = {.known = true, .halted = true, .is_upgrading = !agent->follow.blind}};
+    plain.force = false;
+    if (request->dry_run)
+        return agent_begin_dry_run(agent, client, &plain);
+    agent_event(agent, &halted);
+    return obey(agent, &plain, agent_rehearse(agent, COMMAND_PAUSE));
+}
+
 json_t *agent_order(struct agent *agent, struct control_client *client,
                     const struct agent_request *request)
 {
@@ -433,6 +467,8 @@ json_t *agent_order(struct agent *agent, struct control_client *client,
     if (restart_takes_request(agent, request))
         return request->dry_run ? agent_begin_dry_run(agent, client, request)
                                 : restart_at_once(agent, request);
+    if (pauses_alone(agent, request))
+        return pause_alone(agent, client, request);
     if (agent_cancels_version(agent, request)) {
         const struct agent_request back = agent_make_return(agent, request);
         return agent_order(agent, client, &back);
@@ -512,6 +548,7 @@ void agent_operator(struct agent *agent, struct control_client *client,
         await_quiet_key(agent, client, request);
         return;
     }
+    guard_look_at_version(agent);
     undo_join_queued_rollback(agent, &resolved);
     json_t *object =
         request->question == ASK_ROLLBACK ? undo_resolve_request(agent, &resolved) : NULL;

@@ -64,7 +64,16 @@ int64_t agent_expected_ms(const struct agent *agent, const struct agent_request 
 bool agent_needs_no_chain(const struct agent *agent, const struct agent_request *request)
 {
     return request->question == ASK_REBOOT && *request->target &&
-           (agent->node.halted || target_is_awaited(agent));
+           (agent->node.halted || target_is_awaited(agent) ||
+            target_overrules(agent, request->target, request->force));
+}
+
+bool agent_rescues_node(const struct agent *agent, const struct agent_request *request)
+{
+    if (request->question == ASK_PAUSE)
+        return request->force && target_has_upgrade_failed(agent);
+    return request->question == ASK_REBOOT &&
+           target_overrules(agent, request->target, request->force);
 }
 
 /* On an ordinary Cosmos SDK chain, returns a JSON refusal if waiting would not get the validator
@@ -145,7 +154,8 @@ static json_t *find_general_refusal(const struct agent *agent, const struct agen
         return json_refusal(COMMAND_REFUSED, "boot",
                             "until_boot: /proc/sys/kernel/random/boot_id cannot be read, so a "
                             "reboot would not be noticed; run `stagger unpause` after it");
-    if (agent_needs_no_chain(agent, request) && target_is_awaited(agent))
+    if (agent_rescues_node(agent, request) ||
+        (agent_needs_no_chain(agent, request) && target_is_awaited(agent)))
         return NULL;
     json_t *halted = begins ? upgrade_refusal(agent, "turn") : NULL;
     if (!halted && begins && agent_is_follower(agent))
@@ -218,6 +228,11 @@ bool agent_accepts(const struct agent *agent, const struct shell_line *command)
         json_decref(refusal);
         if (refusal || agent_is_release_enough(agent))
             return refusal == NULL;
+    }
+    if (request.question == ASK_ROLLBACK &&
+        (refusal = undo_resolve_request(agent, &request)) != NULL) {
+        json_decref(refusal);
+        return false;
     }
     if (agent_hears_commands(agent) && agent_cancels_version(agent, &request))
         request = agent_make_return(agent, &request);

@@ -46,7 +46,9 @@ static json_t *refuse_across_upgrade(const struct agent *agent)
 
 static json_t *refuse_rollback(const struct agent *agent, enum life_undo answer, bool can_restore)
 {
-    const char *patch = agent->owner.life.way_back.patch;
+    const struct way_back *way = &agent->owner.life.way_back;
+    const char *patch =
+        *way->patch || !way->is_by_hand ? way->patch : "the version that you have installed";
     char quoted[SHELL_TEXT_MAX];
     (void)shell_quote_word(patch, quoted);
     if (answer == UNDO_NOT_BEFORE_REQUEST)
@@ -177,6 +179,7 @@ json_t *undo_resolve_request(const struct agent *agent, struct agent_request *re
         .is_other_queued = *status_compute(agent).target && !guard_is_way_back_queued(agent),
         .is_obsolete =
             *way->previous && target_is_obsolete(agent, way->previous, text, sizeof text),
+        .has_files = runtime_changes_version(agent->runtime, ""),
         .has_backup = has_backup,
         .can_restore = has_backup && (!sight.runs_commands || sight.has_restore_command)};
     enum life_undo answer = life_judge_undo(&agent->owner.life, &sight, &wish);
@@ -190,10 +193,11 @@ json_t *undo_resolve_request(const struct agent *agent, struct agent_request *re
                          "the previous version is returning already: `stagger status` shows when");
     if (answer == UNDO_TRIAL)
         return resolve_during_trial(agent, request);
-    if (answer != UNDO_PATCH)
+    if (answer != UNDO_PATCH && answer != UNDO_FILES)
         return refuse_rollback(agent, answer, wish.can_restore);
     request->question = ASK_REBOOT;
     request->takes_way_back = true;
+    request->restore |= answer == UNDO_FILES;
     memcpy(request->target, way->previous, sizeof request->target);
     return NULL;
 }
@@ -256,11 +260,16 @@ json_t *undo_list_losses(const struct agent *agent, const struct agent_request *
     const char *name = undo_get_backup_name(agent, request);
     struct backup_node node;
     json_t *losses = json_array();
+    if (is_later && life_returns_in_place(life))
+        patch = "the files that you have copied over it";
     json_array_append_new(losses, json_sprintf("%s returns in place of %s",
                                                *previous ? previous : "the previous version",
                                                *patch ? patch : "the patch"));
     if (guard_read_backup(agent, name, &node))
         list_data_losses(agent, name, node.height, losses);
+    else if (is_later && life->way_back.is_by_hand)
+        json_array_append_new(losses,
+                              json_string("no data are lost: it starts on the present ones"));
     else if (is_later)
         json_array_append_new(
             losses,

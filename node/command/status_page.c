@@ -478,6 +478,20 @@ static void print_runtime(FILE *out, const json_t *status_json)
         print_labeled_line(out, "peers", "%" PRId64, in_number(node, "peers"));
 }
 
+static void print_own_version(FILE *out, const json_t *runtime)
+{
+    const char *installed = in_text(runtime, "installed"), *replaced = in_text(runtime, "replaced");
+    if (!in_bool(runtime, "by_hand"))
+        return;
+    if (*replaced && strcmp(installed, replaced) == 0)
+        print_labeled_line(out, "by hand", "the binary of %s was replaced outside a turn",
+                           installed);
+    else
+        print_labeled_line(out, "by hand", "%s was installed outside a turn%s%s",
+                           *installed ? installed : "the version that runs",
+                           *replaced ? ", in place of " : "", replaced);
+}
+
 /* Prints what a newly installed version still has to do before it is final. Prints nothing if
  * `trial` is no object, because no version is on probation. */
 static void print_trial(FILE *out, const json_t *trial)
@@ -581,6 +595,7 @@ static void print_page(FILE *out, const json_t *status, bool wants_details)
     if (wants_details || is_draw_the_reason(status))
         print_chain_draw(out, status);
     print_runtime(out, status);
+    print_own_version(out, json_object_get(status, "runtime"));
     print_trial(out, json_object_get(status, "trial"));
     print_group(out, json_object_get(status, "group"),
                 in_text(json_object_get(status, "why"), "sentence"));

@@ -289,6 +289,9 @@ void guard_take_event(struct agent *agent, const struct life_sight *sight, enum 
 bool guard_note_upgrade(struct agent *agent, enum life_event event,
                         const struct life_upgrade *upgrade, struct fault *fault);
 
+/* Notes with which version the node was last started, if no change is in progress. A different one is a person's. */
+void guard_look_at_version(struct agent *agent);
+
 /* Gives the runtime the previous version and the backup that a queued `stagger rollback --restore` needs. If that fails, it says
  * so, and the rollback keeps the present data. */
 void guard_recall_way_back(struct agent *agent);

@@ -3,9 +3,12 @@
 #include <string.h>
 
 #include "node/backup/facts.h"
+#include "node/backup/version_copy.h"
+#include "node/binary/fingerprint.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
 #include "node/home/halt_settings.h"
+#include "node/home/places.h"
 #include "proto/base/text.h"
 
 /* --- the sight --- */
@@ -56,6 +59,40 @@ struct life_sight guard_gather_life_sight(const struct agent *agent)
     return sight;
 }
 
+/* Returns a fingerprint of what the node was last started with, or 0: the image's id, the binary in cosmovisor's folders, or else
+ * that of the process that holds the databases. */
+static uint64_t fingerprint_started_version(const struct agent *agent)
+{
+    const struct runtime_driver *driver = runtime_traits(agent->runtime);
+    const char *version = runtime_version(agent->runtime), *home = place_home(agent->settings);
+    struct cosmovisor tree;
+    char path[COSMOVISOR_PATH_MAX];
+    if (driver->takes_image)
+        return *version ? text_hash(version) : 0;
+    if (!driver->keeps_tree) {
+        snprintf(path, sizeof path, "/proc/%d/exe",
+                 home ? node_progress_find_lock_holder(home) : 0);
+        return fingerprint_read_file(path);
+    }
+    if (!cosmovisor_find(&tree, agent->settings, NULL) ||
+        !cosmovisor_binary(&tree, NULL, path, NULL) || !version_has_run(&tree, 0))
+        return 0;
+    return fingerprint_read_version(path) + text_hash(version);
+}
+
+void guard_look_at_version(struct agent *agent)
+{
+    if (!agent->runtime || agent->owner.life.stage != LIFE_PROVEN ||
+        agent->node.step != STEP_NONE || agent_is_in_upgrade(agent))
+        return;
+    uint64_t content = fingerprint_started_version(agent);
+    if (content == 0 || content == agent->owner.life.seen.content)
+        return;
+    struct life_sight sight = guard_gather_life_sight(agent);
+    sight.content = content;
+    guard_take_event(agent, &sight, life_judge_rest(&agent->owner.life, &sight));
+}
+
 bool guard_is_patch_on_trial(const struct agent *agent)
 {
     if (!agent->runtime || !guard_is_on_trial(agent))
@@ -94,12 +131,14 @@ void guard_recall_way_back(struct agent *agent)
     struct life *life = &agent->owner.life;
     const struct way_back *way = &life->way_back;
     struct backup_node node;
-    if (!life->wants_return || !guard_is_way_back_queued(agent) ||
-        (guard_read_backup(agent, way->backup, &node) &&
-         runtime_recall_way_back(agent->runtime, way->previous, way->backup)))
+    if (!life->wants_return || !guard_is_way_back_queued(agent))
         return;
-    agent_say(agent, LEVEL_UNUSUAL, "%s cannot be restored any more: the present data stay",
-              way->backup);
+    bool is_there = life_returns_in_place(life) ? runtime_changes_version(agent->runtime, "")
+                                                : guard_read_backup(agent, way->backup, &node);
+    if (is_there && runtime_recall_way_back(agent->runtime, way->previous, way->backup))
+        return;
+    agent_say(agent, LEVEL_UNUSUAL, "%s cannot be restored any more: the present %s stay",
+              *way->backup ? way->backup : "the earlier binary", *way->backup ? "data" : "files");
     life->wants_return = false;
 }
 
@@ -187,6 +226,10 @@ static void note_outcome(struct agent *agent, const struct life_sight *sight, en
                                is_given_up && is_other && !guard_is_signer_away(agent));
     if (event == LIFE_PASSES && is_other)
         agent_say(agent, LEVEL_INFO, "the new version has passed its trial, and stays");
+    if (event == LIFE_INSTALLED_BY_HAND && life_runs_own_version(life, sight->era))
+        agent_say(
+            agent, LEVEL_INFO,
+            "the node was started with a version that the agent has not installed, and that stays");
     if (event == LIFE_PREVIOUS_IS_BACK)
         record->is_unrestored = runtime_is_unrestored(agent->runtime);
     if (event == LIFE_SWITCH || event == LIFE_LAUNCH || event == LIFE_REPLACED_BY_HAND)
@@ -217,7 +260,8 @@ void guard_take_event(struct agent *agent, const struct life_sight *sight, enum 
     if (event == LIFE_UPGRADE_IS_INSTALLED || event == LIFE_UPGRADE_IS_FOUND)
         trial->proof_height = guard_find_proof_height(agent);
     if (is_new || is_accounted || event >= LIFE_UPGRADE_IS_NEEDED ||
-        life->has_started != before.has_started || life->has_switched != before.has_switched)
+        life->seen.content != before.seen.content || life->has_started != before.has_started ||
+        life->has_switched != before.has_switched)
         guard_save_trial(agent);
 }
 

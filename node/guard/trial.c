@@ -11,6 +11,7 @@
 #include "proto/base/text.h"
 
 #define SAVE_MS 5000
+#define LOOK_MS 10000
 #define UNLINKED_MS 180000 /* CometBFT dials a persistent peer every 5 s at first */
 #define LAG_MAX 2          /* as the core has it */
 #define EARLY_BLOCKS 10    /* by so many the known height can lag, or by EARLY_MS if that is more */
@@ -226,6 +227,10 @@ void guard_poll_trial(struct agent *agent)
     look_for_upgrade(agent);
     if (agent->turn.started)
         update_trial_from_turn(agent);
+    if (zclock_mono() - trial->seen_ms >= LOOK_MS) {
+        trial->seen_ms = zclock_mono();
+        guard_look_at_version(agent);
+    }
     if (trial->is_unsaved && zclock_mono() - trial->saved_ms >= SAVE_MS)
         guard_save_trial(agent);
 }

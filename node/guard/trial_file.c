@@ -27,13 +27,28 @@ static void parse_way_back(const json_t *kept, struct way_back *way)
     text_fit(way->previous, sizeof way->previous, "%s", in_text(kept, "previous"));
     text_fit(way->backup, sizeof way->backup, "%s", in_text(kept, "backup"));
     way->era = (uint64_t)in_number(kept, "era");
+    way->is_by_hand = in_bool(kept, "by_hand");
 }
 
 static json_t *build_way_back_json(const struct way_back *way)
 {
-    return json_pack("{s:s, s:o, s:o, s:o, s:o}", "stage", way_stages[way->stage], "patch",
+    return json_pack("{s:s, s:o, s:o, s:o, s:o, s:b}", "stage", way_stages[way->stage], "patch",
                      json_text(way->patch), "previous", json_text(way->previous), "backup",
-                     json_text(way->backup), "era", json_number(way->era));
+                     json_text(way->backup), "era", json_number(way->era), "by_hand",
+                     way->is_by_hand);
+}
+
+static void parse_seen(const json_t *kept, struct life_seen *seen)
+{
+    text_fit(seen->name, sizeof seen->name, "%s", in_text(kept, "name"));
+    seen->content = in_fingerprint(kept, "content");
+    seen->era = (uint64_t)in_number(kept, "era");
+}
+
+static json_t *build_seen_json(const struct life_seen *seen)
+{
+    return json_pack("{s:o, s:o, s:o}", "name", json_text(seen->name), "content",
+                     json_fingerprint(seen->content), "era", json_number(seen->era));
 }
 
 /* Reads the upgrade at a height. Earlier releases have this as a part of its own, with the operator's version, and without the stage LIFE_FINAL. */
@@ -89,6 +104,7 @@ static void parse_life(const json_t *kept, struct life *life)
             life->stage = stage;
     text_fit(life->version, sizeof life->version, "%s", in_text(kept, "target"));
     parse_way_back(json_object_get(kept, "way_back"), &life->way_back);
+    parse_seen(json_object_get(kept, "seen"), &life->seen);
     parse_upgrade(json_object_get(kept, "upgrade"), life);
 }
 
@@ -135,7 +151,7 @@ static json_t *build_trial_json(const struct agent *agent)
         json_array_append_new(failed, json_text(record->failed[i]));
     return json_pack(
         "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, s:o, s:I, s:b,"
-        " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o, s:o, s:b, s:o}",
+        " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o, s:o, s:b, s:o, s:o}",
         "version", 1, "stage", stages[life->stage], "target", json_text(life->version), "budget",
         account->budget == VERDICT_NO_BUDGET ? NULL : json_number(account->budget), "missed",
         json_number(account->missed), "share_before", (int)account->share_before, "signed_last",
@@ -150,7 +166,7 @@ static json_t *build_trial_json(const struct agent *agent)
         record->is_unrestored, "patched_at", json_number(agent->witnesses.patched_at), "ran_before",
         json_fingerprint(record->ran_before), "switched_to", json_fingerprint(record->switched_to),
         "way_back", build_way_back_json(&life->way_back), "failure_past", record->is_failure_past,
-        "upgrade", build_upgrade_json(life));
+        "upgrade", build_upgrade_json(life), "seen", build_seen_json(&life->seen));
 }
 
 void guard_load_trial(struct agent *agent)

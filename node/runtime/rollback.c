@@ -254,7 +254,9 @@ static void refresh_version_copy(struct rollback *rollback)
     const char *version = runtime_installed(rollback->runtime);
     struct cosmovisor tree;
     char path[COSMOVISOR_PATH_MAX];
-    if (rollback->version_copy || !find_tree(rollback->runtime, &tree))
+    const struct life *life = rollback->config->facts->life;
+    bool is_awaited = life_returns_in_place(life) && life->way_back.stage == WAY_BACK_TAKEN;
+    if (rollback->version_copy || is_awaited || !find_tree(rollback->runtime, &tree))
         return;
     bool is_outdated = rollback->config->facts->is_in_sync &&
                        runtime_sees_node(rollback->runtime) && version_is_patched(&tree, version) &&

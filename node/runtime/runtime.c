@@ -338,6 +338,9 @@ void runtime_check(struct runtime *runtime, const char *target, bool returns,
         runtime_checked(runtime, false, "\"%.40s\" is not a target", target);
     else if (!hook_check_all_commands(runtime->config.settings, &fault))
         runtime_checked(runtime, false, "%s", fault.text);
+    else if (returns && *target && runtime->driver->keeps_tree &&
+             runtime_is_installed(runtime, target))
+        runtime_checked(runtime, true, "its earlier files return");
     else if (runtime->rollback && !returns)
         rollback_check(runtime->rollback);
     else

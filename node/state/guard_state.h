@@ -172,6 +172,7 @@ struct guard_trial {
     bool lacks_budget; /* its record was damaged, and no new budget is fixed yet */
     int64_t saved_ms;
     int64_t looked_ms; /* at the running executable */
+    int64_t seen_ms;   /* at the proven version */
     struct verdict_evidence evidence;
     enum verdict verdict;
     uint64_t unseen;

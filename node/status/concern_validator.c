@@ -577,18 +577,29 @@ static void report_retried_step(const struct agent *agent, struct concerns *all)
     const struct coord_memory *m = &agent->core.memory;
     const char *why = agent->node.failure;
     bool overrun = is_turn_overdue(agent), back = m->step == STEP_RESTORE;
+    bool can_return = m->state == COORD_OFFLINE || m->trial;
+    const struct shell_line undo = SHELL_LINE("stagger", "rollback");
+    struct shell_line remedy = {.count = 0};
+    const char *next = can_return ? "after the last try the node returns to its previous state"
+                                  : "the agent keeps trying";
     char of[32] = "";
-    if (!back)
+    if (back) {
+        remedy = SHELL_LINE("stagger", "explain");
+        next = "`stagger explain` shows what was tried";
+    } else if (can_return) {
         snprintf(of, sizeof of, " of %" PRIu32, agent->turn.policy.attempts_max);
-    concern_set_remedy(
-        agent,
-        concern_add(all, MESSAGE_FAILED, overrun ? MESSAGE_CRITICAL : MESSAGE_WARNING,
-                    overrun ? "!" : "", 0, "try %" PRIu32 "%s of %s has failed%s%s; %s",
-                    m->attempts, of, back ? "the return to its previous version" : "its turn",
-                    *why ? ": " : "", why,
-                    back ? "`stagger explain` shows what was tried"
-                         : "after the last try the node returns to its previous state"),
-        back ? SHELL_LINE("stagger", "explain") : (struct shell_line){.count = 0});
+    } else if (life_runs_own_version(&agent->owner.life, agent->owner.requests.era) &&
+               advice_is_safe(agent, &undo)) {
+        remedy = undo;
+        next = "`stagger rollback` brings back the version from before yours";
+    }
+    concern_set_remedy(agent,
+                       concern_add(all, MESSAGE_FAILED,
+                                   overrun ? MESSAGE_CRITICAL : MESSAGE_WARNING, overrun ? "!" : "",
+                                   0, "try %" PRIu32 "%s of %s has failed%s%s; %s", m->attempts, of,
+                                   back ? "the return to its previous version" : "its turn",
+                                   *why ? ": " : "", why, next),
+                       remedy);
 }
 
 /* Says how far the return to the previous version has come after a failed turn. */

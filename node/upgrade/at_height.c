@@ -77,6 +77,38 @@ static enum life_event judge_unfinished_switch(const struct agent *agent)
     return life->owed == STEP_REINIT ? LIFE_UPGRADE_IS_FOUND : LIFE_UPGRADE_IS_OVER;
 }
 
+/* Returns whether an earlier version that the operator has forced has halted for the upgrade again. Only a version that lacks the
+ * upgrade writes upgrade-info.json. */
+static bool has_halted_again(const struct agent *agent)
+{
+    const struct height_facts *facts = &agent->upgrade->at_height.facts;
+    uint64_t height = agent->owner.life.upgrade.height;
+    bool stands =
+        facts->node == HEIGHT_NODE_ANSWERS && facts->stored >= height && facts->applied < height;
+    return at_height_is_overruled(agent) &&
+           (stands || facts->says_so || facts->node == HEIGHT_NODE_ENDS) &&
+           versions_read_asked_ns(agent) > agent->owner.life.past_ns;
+}
+
+/* Has the upgrade's own version installed again, if it was replaced by a whole one, or an earlier one has halted for it. An earlier
+ * one that works is left alone until then. */
+static void renew_version(struct agent *agent)
+{
+    struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    const struct life *life = &agent->owner.life;
+    struct life_upgrade upgrade = describe_upgrade(agent, &life->upgrade);
+    if (upgrade.fingerprint != at_height->seen_file)
+        at_height->seen_ms = zclock_mono();
+    at_height->seen_file = upgrade.fingerprint;
+    bool is_replaced = upgrade.fingerprint > 0 && upgrade.fingerprint != life->fingerprint &&
+                       zclock_mono() - at_height->seen_ms >= WRITTEN_MS;
+    bool is_wanted = at_height_is_overruled(agent) ? at_height_has_failed(at_height)
+                                                   : versions_is_current(agent, &life->upgrade);
+    upgrade.named = "";
+    if ((is_replaced && is_wanted) || has_halted_again(agent))
+        (void)guard_note_upgrade(agent, LIFE_VERSION_IS_BROUGHT, &upgrade, NULL);
+}
+
 static void log_end_of_upgrade(struct agent *agent, bool is_skipped)
 {
     const char *name = agent->owner.life.upgrade.name,
@@ -119,13 +151,7 @@ static void follow_new_version(struct agent *agent)
         at_height_note(agent, LIFE_UPGRADE_IS_OVER, &life->upgrade);
         return;
     }
-    uint64_t file = versions_fingerprint(agent, name);
-    if (file != at_height->seen_file)
-        at_height->seen_ms = zclock_mono();
-    at_height->seen_file = file;
-    if (file > 0 && file != life->fingerprint && zclock_mono() - at_height->seen_ms >= WRITTEN_MS &&
-        versions_is_current(agent, &life->upgrade))
-        at_height_note(agent, LIFE_VERSION_IS_BROUGHT, &life->upgrade);
+    renew_version(agent);
     if (!agent_get_own_node(agent)->answers)
         at_height->answers_ms = zclock_mono();
     failure = failure ? failure : at_height_explain_verdict(agent, verdict);
@@ -470,9 +496,9 @@ static void log_stop_reason(struct agent *agent)
         agent_say(agent, LEVEL_INFO, "upgrade %.60s: stopping the node, to install %s for it",
                   plan->name, life->version);
     else if (life_awaits_upgrade(life) && life_is_about(life, plan))
-        agent_say(agent, LEVEL_INFO,
-                  "upgrade %.60s: its binary was replaced, and the node is started again",
-                  plan->name);
+        agent_say(agent, LEVEL_INFO, "upgrade %.60s: %s, and the node is started again", plan->name,
+                  versions_read_asked_ns(agent) > life->past_ns ? "the node has halted for it again"
+                                                                : "its binary was replaced");
     else
         agent_say(agent, LEVEL_INFO,
                   "height %" PRIu64 " has come, and upgrade %.60s with it: stopping the node, "

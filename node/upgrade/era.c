@@ -108,6 +108,12 @@ bool era_is_running_version_earlier(const struct agent *agent)
                                    agent->owner.requests.era);
 }
 
+bool era_is_version_earlier(const struct agent *agent, const char *version)
+{
+    return era_comes_after_version(&agent->owner.versions, fingerprint_content(agent, version),
+                                   agent->owner.requests.era);
+}
+
 bool era_rules_out_version(const struct agent *agent, const char *version)
 {
     uint64_t era = agent->owner.requests.era, height = agent->guard.progress.height;

@@ -90,6 +90,8 @@ bool era_has_node_entered(const struct agent *agent);
 bool era_has_running_version(const struct agent *agent);
 /* Returns whether it has done so only before that upgrade. */
 bool era_is_running_version_earlier(const struct agent *agent);
+/* Returns the same of this version. */
+bool era_is_version_earlier(const struct agent *agent, const char *version);
 /* Returns whether this version, as runtime_version() would name it, is from an era that has ended. It
  * is not if the node's data are from before the latest upgrade, or the node is set to skip that.
  * Neither is a version of which only the name is known. */
@@ -196,6 +198,8 @@ void verdict_record_attempt(struct halt *halt, const struct ladder_memory *befor
 
 /* --- supervised.c --- */
 
+#define OPENING_MS 15000 /* after its start, most nodes have locked their databases by then */
+
 /* What has been seen of the node since the agent last started it. */
 struct supervised_node {
     uint64_t falls;                /* runtime_falls() at the latest look */
@@ -259,6 +263,14 @@ void at_height_note_start(struct agent *agent);
 static inline bool at_height_is_switching(const struct agent *agent)
 {
     return agent->owner.doing.cause == CAUSE_HEIGHT;
+}
+
+/* Returns whether the operator has forced a different version on a node that an upgrade has. */
+static inline bool at_height_is_overruled(const struct agent *agent)
+{
+    const struct life *life = &agent->owner.life;
+    return life_awaits_upgrade(life) && *life->version &&
+           requests_is_forced(&agent->owner.requests, life->version);
 }
 
 /* --- at_height_report.c --- */

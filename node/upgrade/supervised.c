@@ -4,10 +4,8 @@
 #include "node/guard/guard.h"
 #include "node/home/databases.h"
 #include "node/upgrade/internal.h"
-#include "node/upgrade/target.h"
 
 #define EXIT_COUNTS_MS 10000 /* a node that was restarted after an exit might exit again */
-#define OPENING_MS 15000     /* after its start, most nodes have locked their databases by then */
 
 /* Returns whether a node that only the operator's commands know is gone: its RPC is closed, and no
  * process holds its databases. command.health is asked seldom, so it counts only for a node that
@@ -81,18 +79,4 @@ void supervised_add_facts(struct agent *agent)
     uint64_t last = facts->shown > facts->signed_to ? facts->shown : facts->signed_to;
     if (agent->upgrade->program.kind != VERSIONS_IN_TREE && facts->asked.height + 1 < last)
         facts->halted = false;
-}
-
-bool target_is_awaited(const struct agent *agent)
-{
-    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    bool is_starting = at_height_is_switching(agent) && agent->node.step == STEP_START;
-    if (!at_height->is_supervised || agent->upgrade->program.kind == VERSIONS_IN_TREE ||
-        !*at_height->plan.name || agent_is_in_maintenance(agent))
-        return false;
-    bool does_nothing = life_awaits_upgrade(&agent->owner.life) && !agent->guard.progress.answers &&
-                        zclock_mono() - at_height->supervised.started_ms >= OPENING_MS &&
-                        !agent->alarm.is_migrating && !agent->alarm.might_migrate_unseen;
-    return is_starting || does_nothing || at_height_get_failing_name(agent) ||
-           height_find_due_plan(&at_height->facts).height > 0;
 }

@@ -106,7 +106,7 @@ bool target_is_early(const struct agent *agent, const char *target, bool is_forc
                      size_t size)
 {
     const struct chain_facts *facts = agent_facts(agent);
-    if (target_is_awaited(agent))
+    if (target_is_awaited(agent) || target_overrules(agent, target, is_forced))
         return false;
     if (is_binary_blocked(agent, target, text, size) ||
         is_reserved_for_agreed_height(agent, target, text, size))
@@ -180,6 +180,40 @@ bool target_is_rolling(const struct agent *agent, const char *target)
            is_version_of_plan(agent, plan->name, target);
 }
 
+bool target_has_upgrade_failed(const struct agent *agent)
+{
+    if (at_height_get_failing_name(agent))
+        return true;
+    return life_awaits_upgrade(&agent->owner.life) && !agent->guard.progress.answers &&
+           zclock_mono() - agent->upgrade->at_height.supervised.started_ms >= OPENING_MS &&
+           !agent->alarm.is_migrating && !agent->alarm.might_migrate_unseen;
+}
+
+bool target_is_awaited(const struct agent *agent)
+{
+    const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
+    bool is_starting = at_height_is_switching(agent) && agent->node.step == STEP_START;
+    if (!at_height->is_supervised || agent->upgrade->program.kind == VERSIONS_IN_TREE ||
+        !*at_height->plan.name || agent_is_in_maintenance(agent))
+        return false;
+    return is_starting || target_has_upgrade_failed(agent) ||
+           height_find_due_plan(&at_height->facts).height > 0;
+}
+
+/* Only cosmovisor's folders show which versions are earlier ones. */
+bool target_overrules(const struct agent *agent, const char *target, bool is_forced)
+{
+    char text[FAULT_MAX];
+    if (!*target || !target_has_upgrade_failed(agent))
+        return false;
+    if (at_height_is_overruled(agent) && strcmp(target, agent->owner.life.upgrade.name) == 0)
+        return true;
+    return is_forced && (agent->upgrade->program.kind != VERSIONS_IN_TREE ||
+                         strcmp(target, COSMOVISOR_GENESIS) == 0 ||
+                         target_is_obsolete(agent, target, text, sizeof text) ||
+                         era_is_version_earlier(agent, target));
+}
+
 /* Returns the last block of a node that halt-height or halt-time has stopped, if `target` can be installed there; otherwise 0. */
 static uint64_t find_halt_for(const struct agent *agent, const char *target,
                               struct cosmovisor *tree)
@@ -194,16 +228,17 @@ static uint64_t find_halt_for(const struct agent *agent, const char *target,
     return signed_to > shown ? signed_to : shown;
 }
 
-bool target_needs_no_turn(const struct agent *agent, const char *target)
+bool target_needs_no_turn(const struct agent *agent, const char *target, bool is_forced)
 {
     struct cosmovisor tree;
-    return *target && (target_is_awaited(agent) || find_halt_for(agent, target, &tree) > 0);
+    return *target && (target_is_awaited(agent) || target_overrules(agent, target, is_forced) ||
+                       find_halt_for(agent, target, &tree) > 0);
 }
 
-bool target_install(struct agent *agent, const char *target, struct fault *fault)
+bool target_install(struct agent *agent, const char *target, bool is_forced, struct fault *fault)
 {
     struct cosmovisor tree;
-    if (target_is_awaited(agent))
+    if (target_is_awaited(agent) || target_overrules(agent, target, is_forced))
         return at_height_name_version(agent, target, fault);
     struct height_plan plan = {.height = find_halt_for(agent, target, &tree)};
     snprintf(plan.name, sizeof plan.name, "%s", target);

@@ -24,6 +24,11 @@ MUST_CHECK bool target_check_fits(const struct agent *agent, const char *target,
  * That needs no turn. */
 bool target_is_awaited(const struct agent *agent);
 
+/* Returns whether an upgrade at a height has failed here: a step has, or its version exits, hangs or does nothing. */
+bool target_has_upgrade_failed(const struct agent *agent);
+/* Returns whether the request then puts an earlier version in the upgrade's place (`can-overrule`), or takes that back. */
+bool target_overrules(const struct agent *agent, const char *target, bool is_forced);
+
 /* Returns whether `target` is the version of a plan that the nodes install in turns. */
 bool target_is_rolling(const struct agent *agent, const char *target);
 
@@ -31,9 +36,10 @@ bool target_is_rolling(const struct agent *agent, const char *target);
  * place, and writes the reason to `text`. */
 bool target_is_file_blocked(const struct agent *agent, const char *target, char *text, size_t size);
 
-/* Returns whether an upgrade awaits a version, or halt-height or halt-time has stopped the node for an agreed release. */
-bool target_needs_no_turn(const struct agent *agent, const char *target);
+/* Returns whether an upgrade awaits a version or is overruled, or halt-height or halt-time has stopped the node for an agreed release. */
+bool target_needs_no_turn(const struct agent *agent, const char *target, bool is_forced);
 /* Has such a target installed at once, as an upgrade at the node's height. It has no rollback. */
-MUST_CHECK bool target_install(struct agent *agent, const char *target, struct fault *fault);
+MUST_CHECK bool target_install(struct agent *agent, const char *target, bool is_forced,
+                               struct fault *fault);
 
 #endif

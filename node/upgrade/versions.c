@@ -99,7 +99,9 @@ struct height_plan versions_read_pending(struct agent *agent, bool is_needed)
         !versions_is_current(agent, &life->upgrade))
         return life->upgrade;
     if (is_in_tree)
-        return plan;
+        return at_height_is_overruled(agent) && life_is_about(life, &plan)
+                   ? (struct height_plan){.height = 0}
+                   : plan;
     /* The file still names the last voted plan while a later, agreed one is being installed. */
     bool is_overtaken = is_earlier && life->stage == LIFE_FINAL && !is_needed;
     if (is_overtaken ||

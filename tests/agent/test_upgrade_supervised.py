@@ -173,6 +173,41 @@ class Switch(Scripted):
         self.assert_upgraded()
 
 
+class Overruled(Scripted):
+    """The upgrade's version exits at each start, until the file `cured` exists."""
+
+    def fail_upgrade(self, others_continue=True):
+        self.bring("good")
+        self.write_script(NEW, f'[ ! -e {self.folder}/cured ] || exec {self.folder}/good "$@"\necho "panic: a fault of this version"; exit 2')
+        self.schedule()
+        self.agent.start().until(lambda status: status.get("upgrade"), "the plan is known")
+        self.net.wait_height(self.height, 1)
+        if others_continue:
+            self.start_others(NEW)
+        self.agent.until(lambda status: "does not work here" in status["upgrade"]["text"], "the version fails")
+
+    def test_an_earlier_version_runs_until_it_halts_again(self):
+        """That version waits before it opens its data, as one does that has blocks to execute."""
+        self.write_script("earlier", f'until [ -e {self.folder}/cured ]; do sleep 1; done\nexec {self.folder}/old "$@"')
+        self.fail_upgrade()
+        self.assertEqual(self.agent.command("reboot", "--to", "earlier", "--force")[0], 0)
+        poll(lambda: "earlier" in self.list_installed(), "the earlier version is installed")
+        self.net.wait_height(self.net.height(1) + 20, 1)
+        self.assertEqual(self.list_installed(), [NEW, "earlier"])
+        (self.folder / "cured").touch()
+        self.assert_upgraded()
+        self.assertEqual(self.list_installed(), [NEW, "earlier", NEW])
+
+    def test_force_gives_a_maintenance_on_a_chain_that_stays_halted(self):
+        self.fail_upgrade(others_continue=False)
+        self.assertEqual(self.agent.command("pause", "--reason", "rescue")[0], 2)
+        self.assertEqual(self.agent.command("pause", "--force", "--reason", "rescue", "--wait")[0], 0)
+        self.assertEqual(self.agent.command("reboot", "--to", "good", "--force")[0], 2)
+        self.start_others(NEW)
+        self.assertEqual(self.agent.command("reboot", "--to", "good", "--force", "--end-maintenance")[0], 0)
+        self.assert_upgraded()
+
+
 class LeftAlone(Scripted):
     def test_without_the_setting(self):
         self.agent.write(upgrade__at_height=None)

@@ -113,6 +113,67 @@ static void a_fix_becomes_the_previous_version_before_it_has_passed(void **state
     assert_string_equal(life.way_back.patch, "v2");
 }
 
+static void see_version(const char *name, uint64_t content)
+{
+    sight = (struct life_sight){.installed = name,
+                                .previous = "",
+                                .target = "",
+                                .backup = "",
+                                .content = content,
+                                .era = sight.era};
+    life_take_event(&life, &sight, life_judge_rest(&life, &sight));
+}
+
+static enum life_undo ask_for_rollback(bool has_files)
+{
+    return life_judge_undo(&life, &sight, &(struct life_wish){.has_files = has_files});
+}
+
+static void a_rollback_leads_to_the_version_before_a_persons_own(void **state)
+{
+    (void)state;
+    see_version("v1", 1);
+    sight.target = "v2";
+    sight.is_reboot = true;
+    install_patch();
+    pass_trial();
+    see_version("v2", 2);
+    assert_false(life_runs_own_version(&life, 0));
+    see_version("v3", 3);
+    assert_true(life_runs_own_version(&life, 0));
+    assert_int_equal(ask_for_rollback(false), UNDO_PATCH);
+    assert_string_equal(life.way_back.previous, "v2");
+    assert_int_equal(life_judge_undo(&life, &sight, &(struct life_wish){.wants_data = true}),
+                     UNDO_NOT_WITHOUT_BACKUP);
+}
+
+static void files_that_a_person_has_replaced_return_from_the_copy(void **state)
+{
+    (void)state;
+    see_version("v1", 1);
+    see_version("v1", 2);
+    assert_int_equal(ask_for_rollback(false), UNDO_NOT_IN_PLACE);
+    assert_int_equal(ask_for_rollback(true), UNDO_FILES);
+    assert_true(life_note_request(&life, true, true, true));
+    sight.target = sight.previous = "v1";
+    sight.is_reboot = true;
+    assert_int_equal(ask_for(STEP_STOP), STEP_STOP);
+    assert_int_equal(ask_for(STEP_REINIT), STEP_RESTORE);
+    finish(STEP_RESTORE);
+    see_version("v1", 1);
+    assert_int_equal(ask_for_rollback(false), UNDO_NOT_TWICE);
+}
+
+static void an_upgrade_by_hand_is_not_undone(void **state)
+{
+    (void)state;
+    see_version("v1", 1);
+    sight.era = 500;
+    see_version("v2", 2);
+    assert_false(life_runs_own_version(&life, 500));
+    assert_int_equal(ask_for_rollback(true), UNDO_NOT_ACROSS_UPGRADE);
+}
+
 static void begin_switch(const char *name, uint64_t height, uint64_t fingerprint)
 {
     sight.upgrade = (struct life_upgrade){.plan.height = height, .fingerprint = fingerprint};
@@ -208,9 +269,12 @@ static const char *const event_names[LIFE_EVENT_COUNT] = {
     [LIFE_PASSES] = "the version passes its trial",
     [LIFE_RESTORED_BY_HAND] = "you have restored the previous version in a maintenance",
     [LIFE_ROLLBACK_IS_DROPPED] = "the turn has dropped its rollback, and the node runs",
+    [LIFE_IS_SEEN] = "the node is first seen to run its version",
+    [LIFE_INSTALLED_BY_HAND] = "the node has been started with a different one",
     [LIFE_UPGRADE_IS_NEEDED] =
         "the node needs an upgrade that its `upgrade-info.json` does not name",
-    [LIFE_VERSION_IS_BROUGHT] = "you name or replace the version for an upgrade that is due",
+    [LIFE_VERSION_IS_BROUGHT] =
+        "you name or replace the upgrade's version, or an earlier one that you have forced halts for it",
     [LIFE_STOP_FOR_UPGRADE] = "an upgrade's height has come",
     [LIFE_SWITCH] = "the upgrade installs its version",
     [LIFE_UPGRADE_IS_INSTALLED] = "that version has been installed",
@@ -262,6 +326,9 @@ int main(void)
         TEST(a_late_rollback_returns_without_a_trial),
         TEST(a_further_version_takes_back_a_rollback),
         TEST(a_fix_becomes_the_previous_version_before_it_has_passed),
+        TEST(a_rollback_leads_to_the_version_before_a_persons_own),
+        TEST(files_that_a_person_has_replaced_return_from_the_copy),
+        TEST(an_upgrade_by_hand_is_not_undone),
         TEST(nothing_returns_after_a_switch),
         TEST(a_retry_keeps_its_backup_and_a_replacement_makes_none),
         TEST(the_operators_latest_choice_counts),
