@@ -436,6 +436,14 @@ static void rest(void *driver)
     wake_stop(process->wake);
 }
 
+/* Ends a start that waits for the pause after an exit, which can take a minute. */
+static void hurry(void *driver)
+{
+    struct process *process = driver;
+    if (process->doing == DOING_START && process->due_to_start)
+        end(process, false, "the start was cancelled while it was waiting");
+}
+
 static void kill_node(void *driver)
 {
     daemon_kill(((struct process *)driver)->daemon);
@@ -546,6 +554,7 @@ const struct runtime_driver runtime_process = {
     .destroy = destroy,
     .supervise = supervise,
     .rest = rest,
+    .hurry = hurry,
     .kill = kill_node,
     .check = check,
     .step = step,
