@@ -414,6 +414,7 @@ add_library(stagger_node STATIC
     runtime/signer_watch.c
     runtime/services.c
     runtime/services_record.c
+    runtime/start.c
     runtime/start_gate.c
     settings/file.c
     settings/installed.c

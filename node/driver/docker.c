@@ -16,7 +16,6 @@
 #include "node/driver/compose_risk.h"
 #include "node/driver/docker_state.h"
 #include "node/home/places.h"
-#include "node/runtime/compose_hook.h"
 #include "node/runtime/runtime.h"
 
 #define ROUNDS_MAX 60 /* things to do in a step, waiting not counted */
@@ -37,7 +36,6 @@ static void note_node(struct driver *d, const struct docker_container *node)
 {
     char text[RUNTIME_TEXT_MAX];
     bool fell = container_update(&d->node, d->name, node, d->upgrade, text) && d->job == NULL;
-    runtime_note_compose(d->runtime, node->compose);
     if (fell)
         runtime_fell(d->runtime, "%s", text);
     if (!fell || d->node.health == RUNTIME_UP)

@@ -183,10 +183,12 @@ static void start_now(struct process *process)
     struct fault fault;
     if (is_refused(process))
         return;
-    if (launch(process, &fault))
-        say_runs(process);
-    else
+    if (!launch(process, &fault)) {
         start_later(process, fault.text);
+        return;
+    }
+    wake_set(process->wake, process->stay_ms);
+    say_runs(process);
 }
 
 /* --- steps --- */
@@ -409,6 +411,8 @@ static void on_wake(void *owner)
         start_step(process);
     } else if (process->wanted && !daemon_runs(process->daemon)) {
         start_now(process);
+    } else if (process->wanted) {
+        runtime_end_own_start(process->runtime);
     }
 }
 

@@ -117,7 +117,8 @@ void describe_step(const struct runtime *runtime, const struct described_step *s
     enum coord_step_kind kind = step->job.step;
     const struct hooks *hooks =
         kind == STEP_NONE ? &runtime_export_hooks : &runtime_step_hooks[kind];
-    describe_command(runtime, "hook", hooks->pre, list);
+    if (kind != STEP_RESTORE)
+        describe_command(runtime, "hook", hooks->pre, list);
     if (kind == STEP_NONE)
         describe_action(
             list, "export",
@@ -126,6 +127,8 @@ void describe_step(const struct runtime *runtime, const struct described_step *s
         describe_stop(runtime, list);
     if (kind == STEP_REINIT || kind == STEP_RESTORE)
         describe_change(runtime, step, list);
+    if (kind == STEP_RESTORE)
+        describe_command(runtime, "hook", hooks->pre, list);
     if (kind == STEP_START || kind == STEP_RESTORE)
         describe_start(runtime, list);
     describe_command(runtime, "hook", hooks->post, list);

@@ -9,12 +9,14 @@
 #include "node/runtime/hook_variables.h"
 #include "proto/base/shown.h"
 
+#define BRIEF_HOOK_MS 30000 /* for a hook that must not keep the node down */
+
 const struct hooks runtime_step_hooks[] = {
     [STEP_NONE] = {"health", SETTING_COUNT, SETTING_COUNT},
     [STEP_STOP] = {"stop", SETTING_HOOKS_PRE_STOP, SETTING_HOOKS_POST_STOP},
     [STEP_REINIT] = {"reinit", SETTING_HOOKS_PRE_REINIT, SETTING_HOOKS_POST_REINIT},
     [STEP_START] = {"start", SETTING_HOOKS_PRE_START, SETTING_HOOKS_POST_START},
-    [STEP_RESTORE] = {"restore", SETTING_COUNT, SETTING_COUNT},
+    [STEP_RESTORE] = {"restore", SETTING_HOOKS_PRE_START, SETTING_HOOKS_POST_START},
 };
 const struct hooks runtime_export_hooks = {"export", SETTING_HOOKS_PRE_EXPORT,
                                            SETTING_HOOKS_POST_EXPORT};
@@ -86,7 +88,7 @@ static void build_run_environment(const struct runtime *runtime, const struct ru
     const char *hook = "";
     if (run->setting == step->pre)
         hook = "pre";
-    else if (run->setting == step->post || run->setting == SETTING_HOOKS_POST_START)
+    else if (run->setting == step->post)
         hook = "post";
     bool back = job && job->back && job->step == STEP_REINIT && !*hook;
     hook_variables_add_turn(variables, runtime->config.facts,
@@ -104,6 +106,17 @@ static void build_run_environment(const struct runtime *runtime, const struct ru
                            settings_text(settings, SETTING_DOCKER_SOCKET));
 }
 
+/* Returns how long a hook or command can run. A rollback and a start between steps do not wait long for their hooks. */
+static int64_t choose_timeout_ms(const struct run *run)
+{
+    const struct runtime *runtime = run->runtime;
+    int64_t timeout_ms = settings_ms(runtime->config.settings, SETTING_HOOKS_TIMEOUT);
+    bool is_brief =
+        (run->setting == SETTING_HOOKS_PRE_START || run->setting == SETTING_HOOKS_POST_START) &&
+        (runtime->has_own_hook || runtime->job.step == STEP_RESTORE);
+    return is_brief && timeout_ms > BRIEF_HOOK_MS ? BRIEF_HOOK_MS : timeout_ms;
+}
+
 /* Starts a hook or command as a child process. Returns NULL with a fault. */
 static struct errand *start_run(struct run *run, char **words, const struct runtime_job *job,
                                 struct fault *fault)
@@ -115,7 +128,7 @@ static struct errand *start_run(struct run *run, char **words, const struct runt
         .loop = runtime->config.loop,
         .argv = words,
         .environment = variables.list,
-        .timeout_ms = settings_ms(runtime->config.settings, SETTING_HOOKS_TIMEOUT),
+        .timeout_ms = choose_timeout_ms(run),
         .dir = runtime->dir,
         .output = "commands.log",
         .mark = run == runtime->runs ? "command.pid" : NULL,

@@ -1,4 +1,4 @@
-/* Declares the runtime's private state, which runtime.c and hooks.c share. */
+/* Declares the runtime's private state, which the files of this folder share. */
 #ifndef STAGGER_NODE_RUNTIME_INTERNAL_H
 #define STAGGER_NODE_RUNTIME_INTERNAL_H
 
@@ -17,6 +17,15 @@ enum phase {
     PHASE_POST,
     PHASE_ENDED
 };
+
+/* How far hooks.pre_start is for the node's next start, whether a step or the driver makes that. */
+enum pre_start {
+    PRE_START_DUE,
+    PRE_START_TRIED, /* it runs, or has failed */
+    PRE_START_DONE,
+    PRE_START_USED, /* the driver has started the node between steps, and post_start is to follow */
+};
+
 /* A hook or command in progress. One can run for the step, and one for the health check. */
 struct run {
     struct runtime *runtime;
@@ -42,10 +51,12 @@ struct runtime {
 
     enum phase phase;
     struct runtime_job job;
-    bool begun;         /* a step has started the node, and none has touched it since; */
-    bool again;         /* the present one is to start it once more */
-    bool has_started;   /* the gate has let this step start the node */
-    bool is_composed;   /* Docker Compose manages the node (compose_hook.h) */
+    bool begun;        /* a step has started the node, and none has touched it since; */
+    bool again;        /* the present one is to start it once more */
+    bool has_started;  /* the gate has let this step start the node */
+    bool is_hurried;   /* this step was told to end */
+    bool has_own_hook; /* runs[0] has a hook of a start that the driver makes between steps */
+    enum pre_start pre_start;
     bool is_unrestored; /* the operator's restore command has failed in this step */
     int64_t refused_ms; /* since when it waits for another node to leave the data; 0: it does not */
     bool ended_ok;
@@ -71,6 +82,21 @@ extern const struct hooks runtime_step_hooks[], runtime_export_hooks;
 
 /* Calls the done() of a hook or command that has ended, with its stored result. */
 void runtime_tell_run(struct run *run);
+
+static inline bool runtime_step_starts(enum coord_step_kind step)
+{
+    return step == STEP_START || step == STEP_RESTORE;
+}
+
+/* Ends the step. Its owner is told in the loop's next round. */
+void runtime_end_step(struct runtime *runtime, bool ok, const char *text);
+
+/* Returns whether this hook is set, and is to run. A START that is asked for again while the node runs has none. */
+bool runtime_has_hook(const struct runtime *runtime, enum setting setting);
+
+/* Takes the host's lock, and asks the start gate if `asks`. Returns false if the step has ended, or waits in the phase `waiting`.
+ * While it waits for people, they can work on the node's data. */
+bool runtime_pass_gate(struct runtime *runtime, enum phase waiting, bool asks);
 
 /* Makes the three durable, and then takes them. Returns false if the journal cannot be written. */
 MUST_CHECK bool runtime_save_note(struct runtime *runtime, const char *target, const char *previous,

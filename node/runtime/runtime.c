@@ -7,21 +7,16 @@
 #include <string.h>
 
 #include "node/base/wake.h"
-#include "node/runtime/compose_hook.h"
 #include "node/runtime/hook_check.h"
 #include "node/home/places.h"
 #include "node/runtime/rollback.h"
 #include "proto/base/shown.h"
 #include "node/home/cosmovisor.h"
-#include "node/runtime/start_gate.h"
 #include "node/runtime/internal.h"
-
-#define LEAVING_MS                                                                                 \
-    10000 /* in which the processes of a node that was stopped let go of its databases */
 
 /* --- steps --- */
 
-static void step_end(struct runtime *runtime, bool ok, const char *text)
+void runtime_end_step(struct runtime *runtime, bool ok, const char *text)
 {
     if (ok && runtime->rollback)
         rollback_sync_step(runtime->rollback, runtime->job.step);
@@ -40,29 +35,22 @@ static void on_post(void *owner, bool ok, const char *text)
         runtime_note(runtime, "%s", text);
         ok = true;
     }
-    step_end(runtime, ok, ok ? runtime->ended_text : text);
+    runtime_end_step(runtime, ok, ok ? runtime->ended_text : text);
 }
 
-/* One that is asked for again while the node runs has none. */
-static bool has_hook(const struct runtime *runtime, enum setting setting)
+bool runtime_has_hook(const struct runtime *runtime, enum setting setting)
 {
     return setting != SETTING_COUNT && !runtime->again &&
            settings_given(runtime->config.settings, setting);
 }
 
-void runtime_note_compose(struct runtime *runtime, bool is_composed)
-{
-    runtime->is_composed = is_composed;
-}
-
 static void on_also(void *owner, bool ok, const char *text)
 {
     struct runtime *runtime = owner;
-    bool tells_compose = runtime->job.step == STEP_RESTORE && runtime->is_composed;
-    enum setting post = runtime_step_hooks[tells_compose ? STEP_START : runtime->job.step].post;
+    enum setting post = runtime_step_hooks[runtime->job.step].post;
     assert(runtime->phase == PHASE_ALSO);
-    if (!ok || !has_hook(runtime, post)) {
-        step_end(runtime, ok, ok ? runtime->ended_text : text);
+    if (!ok || !runtime_has_hook(runtime, post)) {
+        runtime_end_step(runtime, ok, ok ? runtime->ended_text : text);
         return;
     }
     runtime->phase = PHASE_POST;
@@ -80,7 +68,7 @@ void runtime_ended(struct runtime *runtime, bool ok, const char *format, ...)
     if (runtime->rollback && rollback_ended(runtime->rollback, ok, text, sizeof text))
         return;
     if (!ok) {
-        step_end(runtime, false, text);
+        runtime_end_step(runtime, false, text);
         return;
     }
     memcpy(runtime->ended_text, text, sizeof text);
@@ -114,7 +102,7 @@ static void step_drive(struct runtime *runtime)
     int64_t stays_ms = asks ? runtime->config.stays_ms(runtime->config.owner) : 0;
     runtime->phase = stays_ms > 0 ? PHASE_STAYS : PHASE_DRIVER;
     if (stays_ms < 0)
-        step_end(runtime, false, "the node was not stopped");
+        runtime_end_step(runtime, false, "the node was not stopped");
     else if (stays_ms > 0)
         wake_set(runtime->wake, stays_ms);
     else if (runtime->rollback)
@@ -130,13 +118,18 @@ static void on_pre(void *owner, bool ok, const char *text)
     if (ok || runtime->job.is_urgent)
         step_drive(runtime);
     else
-        step_end(runtime, false, text);
+        runtime_end_step(runtime, false, text);
 }
 
+/* A RESTORE runs its hook later, before its start. A START does not repeat one that the driver's own start has had. */
 static void step_begin(struct runtime *runtime)
 {
-    enum setting pre = runtime_step_hooks[runtime->job.step].pre;
-    if (!has_hook(runtime, pre) || runtime->job.is_urgent) {
+    enum coord_step_kind step = runtime->job.step;
+    enum setting pre = runtime_step_hooks[step].pre;
+    bool is_done = runtime->pre_start == PRE_START_DONE ||
+                   (runtime->pre_start == PRE_START_USED && runtime_sees_node(runtime));
+    if (!runtime_has_hook(runtime, pre) || runtime->job.is_urgent || step == STEP_RESTORE ||
+        is_done) {
         step_drive(runtime);
         return;
     }
@@ -144,95 +137,12 @@ static void step_begin(struct runtime *runtime)
     runtime_run(runtime, pre, &runtime->job, on_pre, runtime);
 }
 
-static bool starts(enum coord_step_kind step)
-{
-    return step == STEP_START || step == STEP_RESTORE;
-}
-
-static enum start_answer ask_start_gate(struct runtime *runtime, struct fault *why)
-{
-    const struct start_facts known = {.is_held_by_other = !host_lock_is_free(&runtime->hold)};
-    return start_gate_ask(runtime, &runtime->config, known, why);
-}
-
-static void announce_start(struct runtime *runtime)
-{
-    runtime->has_started = true;
-    if (runtime->config.note_start)
-        runtime->config.note_start(runtime->config.owner);
-}
-
-enum start_answer runtime_may_start(struct runtime *runtime, struct fault *why)
-{
-    enum start_answer answer = ask_start_gate(runtime, why);
-    if (start_is_allowed(answer))
-        announce_start(runtime);
-    return answer;
-}
-
-/* Returns whether pre_start has to run before this refusal counts. Operators have it put back the
- * signing state that post_stop has moved aside. */
-static bool can_hook_lift(const struct runtime *runtime, enum start_answer answer)
-{
-    return (answer == START_NOT_BELOW_COPY || answer == START_NOT_BELOW_HALT) &&
-           has_hook(runtime, SETTING_HOOKS_POST_STOP) && has_hook(runtime, SETTING_HOOKS_PRE_START);
-}
-
-/* False: the step waits in this phase, or has failed. While it waits for people, they can work on the node's data. */
-static bool may_go_on(struct runtime *runtime, enum phase waiting, bool asks)
-{
-    struct fault why;
-    enum start_answer answer = host_lock_take(&runtime->hold) ? START_NOW : START_NOT_WHILE_HELD;
-    if (answer != START_NOW)
-        (void)fault_set(&why, "%s", runtime->hold.text);
-    else if (asks && !runtime_sees_node(runtime))
-        answer = ask_start_gate(runtime, &why);
-    bool is_halted = answer == START_NOT_AT_HALT_HEIGHT;
-    if (start_is_allowed(answer) || (is_halted && runtime->driver->is_parent)) /* it says that */
-        return true;
-    if (waiting == PHASE_EARLY && can_hook_lift(runtime, answer))
-        return true;
-    if (is_halted) { /* whoever has asked for the start has done what there is to do */
-        step_end(runtime, true, why.text);
-        return false;
-    }
-    if (answer != START_NOT_ON_DATA_IN_USE || runtime->refused_ms == 0)
-        runtime->refused_ms = answer == START_NOT_ON_DATA_IN_USE ? zclock_mono() : 0;
-    if (!start_is_delayed(answer))
-        host_lock_release(&runtime->hold);
-    runtime->phase = waiting;
-    wake_set(runtime->wake, START_GATE_AGAIN_MS);
-    if (runtime->refused_ms > 0 && zclock_mono() - runtime->refused_ms >= LEAVING_MS)
-        step_end(runtime, false, why.text);
-    else if (!start_is_delayed(answer))
-        runtime_progress(runtime, -1, "%s%s",
-                         answer == START_NOT_WHILE_HELD ? "" : RUNTIME_NOT_STARTED, why.text);
-    return false;
-}
-
-void runtime_drive(struct runtime *runtime)
-{
-    if (starts(runtime->job.step) && !may_go_on(runtime, PHASE_GATE, true))
-        return;
-    runtime->phase = PHASE_DRIVER;
-    runtime->driver->step(runtime->state, &runtime->job);
-}
-
-bool runtime_confirm_start(struct runtime *runtime)
-{
-    assert(runtime->phase == PHASE_DRIVER && starts(runtime->job.step));
-    if (!may_go_on(runtime, PHASE_GATE, true)) {
-        runtime->job.only_starts = true;
-        return false;
-    }
-    announce_start(runtime);
-    return true;
-}
-
 /* The hook before a start runs when the node may start; after it the question is asked again. */
 static void step_when_due(struct runtime *runtime)
 {
-    if (may_go_on(runtime, PHASE_EARLY, runtime->job.step == STEP_START))
+    if (runtime->has_own_hook)
+        runtime->phase = PHASE_EARLY;
+    else if (runtime_pass_gate(runtime, PHASE_EARLY, runtime->job.step == STEP_START))
         step_begin(runtime);
 }
 
@@ -246,14 +156,19 @@ static void job_begin(struct runtime *runtime, const struct runtime_job *job)
                              runtime->config.facts->is_restart;
     runtime->again =
         runtime->begun && step == STEP_START && (health == RUNTIME_UP || health == RUNTIME_UNKNOWN);
-    runtime->begun = runtime->is_unrestored = runtime->has_started = false;
+    runtime->begun = runtime->is_unrestored = runtime->has_started = runtime->is_hurried = false;
     runtime->refused_ms = 0;
+    if (step != STEP_START)
+        runtime->pre_start = PRE_START_DUE;
+    if (step != STEP_START && runtime->has_own_hook && runtime->runs[0].errand)
+        errand_end(runtime->runs[0].errand);
     if (step_note(runtime))
         step_when_due(runtime);
     else
-        step_end(runtime, false,
-                 "nothing was done: what is installed now cannot be noted, because the journal "
-                 "cannot be written");
+        runtime_end_step(
+            runtime, false,
+            "nothing was done: what is installed now cannot be noted, because the journal "
+            "cannot be written");
 }
 
 void runtime_step(struct runtime *runtime, enum coord_step_kind step)
@@ -285,8 +200,9 @@ void runtime_kill(struct runtime *runtime)
 
 bool runtime_is_starting(const struct runtime *runtime)
 {
-    bool has_restored = runtime->has_started || runtime->phase == PHASE_GATE;
-    return runtime->phase != PHASE_IDLE && starts(runtime->job.step) &&
+    bool has_restored =
+        runtime->has_started || runtime->job.only_starts || runtime->phase == PHASE_GATE;
+    return runtime->phase != PHASE_IDLE && runtime_step_starts(runtime->job.step) &&
            (runtime->job.step == STEP_START || has_restored);
 }
 
@@ -442,7 +358,9 @@ static void tell_ended(struct runtime *runtime)
     enum coord_step_kind step = runtime->job.step;
     memcpy(text, runtime->ended_text, sizeof text);
     runtime->phase = PHASE_IDLE;
-    runtime->begun = runtime->ended_ok && starts(step);
+    runtime->pre_start = PRE_START_DUE;
+    runtime->again = false;
+    runtime->begun = runtime->ended_ok && runtime_step_starts(step);
     runtime->config.ended(runtime->config.owner, step, runtime->ended_ok, text);
 }
 
@@ -552,6 +470,7 @@ void runtime_supervise(struct runtime *runtime)
 void runtime_rest(struct runtime *runtime)
 {
     (void)host_lock_share(&runtime->hold);
+    runtime->pre_start = PRE_START_DUE;
     if (runtime->rollback)
         rollback_idle(runtime->rollback, false);
     if (runtime->driver->rest)
@@ -566,8 +485,9 @@ void runtime_closed(struct runtime *runtime, const char *why)
 
 void runtime_hurry(struct runtime *runtime)
 {
+    runtime->is_hurried = true;
     if (runtime_waits_at_gate(runtime))
-        step_end(runtime, false, "the step was cancelled while it was waiting");
+        runtime_end_step(runtime, false, "the step was cancelled while it was waiting");
     if (runtime->rollback)
         rollback_hurry(runtime->rollback);
     if (runtime->runs[0].errand)

@@ -49,8 +49,9 @@
  * must make sure of that itself: it may be asked for again. One that an agent left behind when it died is waited for
  * before the next one runs, so two of them never run at once.
  *
- * STOP, REINIT and START have hooks, RESTORE has none: it is the way out when they fail. A START that is asked for again while the
- * node runs is no start, and has none either.
+ * STOP, REINIT and START have hooks. Those of START also surround the start within a RESTORE, and a start that the driver makes between
+ * steps. There they get half a minute, and a failure is only reported: RESTORE is the way out when they fail, and no one would repeat the
+ * other. A START that is asked for again while the node runs is no start, and has none.
  *
  * An upgrade that stops the chain takes the same steps (runtime_upgrade()), but brings its own data: REINIT then puts another
  * program in the node's place, or the old one back, and leaves the data alone. It calls programs by their version: the plan's name,
@@ -152,7 +153,7 @@ void runtime_destroy(struct runtime **runtime, bool stop_node);
 const struct runtime_driver *runtime_traits(const struct runtime *runtime);
 const char *runtime_name(const struct runtime *runtime); /* "process" */
 
-/* Between turns: the node is meant to be up. Starts it if it is down, takes over one that runs. No step, no hooks. */
+/* Between turns: the node is meant to be up. Starts it if it is down, takes over one that runs. That is no step. */
 void runtime_supervise(struct runtime *runtime);
 
 /* The operator works on the node by hand (a maintenance): what ends is left as it is, until runtime_supervise() or
@@ -310,7 +311,8 @@ __attribute__((format(printf, 2, 3))) void runtime_note(struct runtime *runtime,
 /* A driver calls one of the next two functions just before it starts the node (node/runtime/start_gate.h). The question at the beginning of
  * a step is not enough: a maintenance can begin during it, and the operator's commands can replace the signing state.
  *
- * This one is for a driver that also starts the node between steps, and handles a refusal itself. */
+ * This one is for a driver that also starts the node between steps, and handles a refusal itself. The answer is START_NOT_YET until
+ * hooks.pre_start has run. */
 #define RUNTIME_NOT_STARTED "it is not started: "
 enum start_answer runtime_may_start(struct runtime *runtime, struct fault *why);
 
@@ -320,6 +322,9 @@ MUST_CHECK bool runtime_confirm_start(struct runtime *runtime);
 
 /* The driver's part of the step follows; if that starts the node, as soon as it may. */
 void runtime_drive(struct runtime *runtime);
+
+/* A node that the driver has started between steps has stayed up for a moment: hooks.post_start follows. */
+void runtime_end_own_start(struct runtime *runtime);
 
 /* Runs the command that a setting holds, as described above; nothing to do when it is not given. Lines are progress.
  * done() once, never from within the call; text is a sentence that names the setting: "hooks.pre_stop: ended with

@@ -194,6 +194,8 @@ class Sentries(Case):
         fails = f"sh -c '[ -e {marks} ] || {STAGGER} devnet node kill 5 --dir {self.net.dir}; echo drained >>{marks}'"
         agent = self.start_member(4, self.net.urls[4:6], hooks__pre_stop=fails, hooks__post_start=f"sh -c 'echo serves >>{marks}'")
         self.await_group(agent, 2)
+        agent.asked(lambda: marks.exists() and marks.read_text() == "serves\n", "the first start has had its hook")
+        marks.unlink()
         pid = self.net.pid(4)
         self.expect(agent, 0, "", "reboot")
         agent.says("giving this turn back")

@@ -508,21 +508,39 @@ class Hooks(unittest.TestCase):
                 self.assertIn(" ok ", tool.step(step))
             self.assertEqual(world.called(), [
                 "pre-stop", "stop", "post-stop", "pre-reinit", "reinit", "post-reinit", "pre-start", "start",
-                "post-start", "stop", "restore", "start"])
+                "post-start", "stop", "restore", "pre-start", "start", "post-start"])
 
     def test_with_the_process_driver(self):
         with World() as world:
+            tool = world.node(*self.flags(world), f"--post-start={world.script('post-start', 'echo up')}")
+            tool.say("supervise")
+            tool.until("progress hooks.post_start: up")
+            self.assertIn(" ok ", tool.step("start"))  # asked for again, because the node says nothing: it is no other start
+            self.assertEqual(world.called(), ["pre-start", "post-start"])
+            for step in STEPS:
+                self.assertIn(" ok ", tool.step(step))
+            self.assertEqual(world.called()[2:], [*HOOKS, "pre-start", "post-start"])
+            self.assertIn(" ok ", tool.step("start"))
+            os.kill(world.running()[0][0], signal.SIGKILL)
+            tool.until("progress hooks.post_start: up")
+            self.assertEqual(world.called()[10:], ["pre-start", "post-start"])
+
+    def test_a_start_that_joins_the_drivers_own_runs_no_hook_twice(self):
+        with World() as world:
             tool = world.node(*self.flags(world))
             tool.say("supervise")
-            tool.until("changed up")
-            for step in STEPS[:3]:
-                self.assertIn(" ok ", tool.step(step))
-            self.assertEqual(world.called(), ["pre-stop", "post-stop", "pre-reinit", "post-reinit", "pre-start", "post-start"])
-            self.assertIn(" ok ", tool.step("start"))  # asked for again, because the node says nothing: it is no other start
-            self.assertEqual(len(world.called()), 6)
-            self.assertIn(" ok ", tool.step("stop"))
             self.assertIn(" ok ", tool.step("start"))
-            self.assertEqual(world.called()[6:], ["pre-stop", "post-stop", "pre-start", "post-start"])
+            self.assertEqual(world.called(), ["pre-start", "post-start"])
+
+    def test_neither_a_rollback_nor_the_drivers_own_start_depends_on_them(self):
+        for way in ("exit 5", "exec sleep 1000"):
+            with self.subTest(way), World() as world:
+                tool = world.node(f"--pre-start={world.script('pre', way)}", f"--post-start={world.script('post', 'exit 6')}", "--hooks-timeout=1s")
+                tool.say("supervise")
+                tool.until("changed up")
+                for step in ("stop", "reinit", "restore"):
+                    self.assertIn(" ok ", tool.step(step))
+                self.assertEqual(world.called()[-2:], ["pre", "post"])
 
     def test_one_that_fails(self):
         for hook in HOOKS:

@@ -235,15 +235,15 @@ class Turns(Case):
         self.assertIsNone(ENGINE.container(old))
         self.assertEqual(ENGINE.running(), ["node"])
 
-    def test_post_start_follows_a_restore_only_with_compose(self):
+    def test_post_start_follows_a_restore(self):
         said = Path(self.folder, "said")
         hook = f"--post-start=sh -c 'echo $STAGGER_TURN_STEP $STAGGER_TURN_HOOK $DOCKER_HOST >>{said}; [ $STAGGER_TURN_STEP = start ]'"
-        for labels, steps in (({}, ["start"]), ({"com.docker.compose.project": "p"}, ["start", "restore"])):
+        for labels in ({}, {"com.docker.compose.project": "p"}):
             self.create(Labels=labels)
             tool = self.tool(more=[hook])
             self.turn(tool, "node:v2")
             self.ok(tool, "restore")  # although the hook fails
-            self.assertEqual(said.read_text(encoding="ascii").splitlines(), [f"{step} post unix://{ENGINE.path}" for step in steps])
+            self.assertEqual(said.read_text(encoding="ascii").splitlines(), [f"{step} post unix://{ENGINE.path}" for step in ("start", "restore")])
             tool.quit()
             said.unlink()
             ENGINE.remove_all()
