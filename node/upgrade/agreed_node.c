@@ -1,6 +1,7 @@
 /* Watches the node for an upgrade at an agreed height: which halt height it reports, how far it has
  * come, and whether its output says that it has halted. */
 #include <string.h>
+#include <sys/stat.h>
 
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
@@ -228,7 +229,22 @@ static bool has_loaded_plan(const struct agreed_record *record)
     return record->stage == AGREED_PLANNED && record->loaded == record->plan.height;
 }
 
-/* Returns whether the chain has probably come to the plan's height. */
+/* Estimates the chain's height from the node's latest signature and its time. Returns 0 if there is none. */
+static uint64_t estimate_head_by_signature(const struct agent *agent)
+{
+    const char *home = place_home(agent->settings);
+    uint64_t height = home ? place_signed_height(home) : 0;
+    char path[PLACE_MAX];
+    struct stat state;
+    if (height == 0)
+        return 0;
+    place_signed(home, path);
+    int64_t age_ms = stat(path, &state) == 0 ? agent_now().ms - (int64_t)state.st_mtime * 1000 : 0;
+    return height + (age_ms > 0 ? (uint64_t)(age_ms / agent_pace_ms(agent)) : 0);
+}
+
+/* Returns whether the chain has probably come to the plan's height. An agent that has not seen its node yet
+ * cannot tell how old its journal's last block is, so it also goes by the signing state. */
 static bool has_height_come(const struct agent *agent)
 {
     const struct agreed_record *record = &agent->upgrade->agreed->record;
@@ -237,6 +253,7 @@ static bool has_height_come(const struct agent *agent)
     uint64_t by_clock =
         (stored > journaled ? stored : journaled) + (uint64_t)(silent_ms / agent_pace_ms(agent));
     return by_clock >= record->plan.height ||
+           (stored == 0 && estimate_head_by_signature(agent) >= record->plan.height) ||
            node_height_estimate_head(agent) >= record->plan.height;
 }
 
