@@ -65,7 +65,13 @@ enum coord_step_kind owner_get_driver_step(enum owner_step step)
 
 bool owner_is_restarting(const struct owner_record *record)
 {
-    return record->wanted[CAUSE_RESTART] != WANT_NOTHING || record->owes_start;
+    return record->wanted[CAUSE_RESTART] != WANT_NOTHING ||
+           (record->owes_start && record->failed_starts == 0);
+}
+
+bool owner_repeats_start(const struct owner_record *record)
+{
+    return record->owes_start && !owner_is_restarting(record);
 }
 
 bool owner_is_upgrade(const struct owner_change *change)
@@ -167,6 +173,15 @@ static struct owner_action begin_change(struct owner_record *record,
     return begin_next_step(record, get_reason(cause));
 }
 
+/* Begins a change that ends with the node down, and so owes it a start. */
+static struct owner_action begin_restart(struct owner_record *record,
+                                         const struct owner_sight *sight, enum owner_cause cause)
+{
+    record->owes_start = true;
+    record->failed_starts = 0;
+    return begin_change(record, sight, cause);
+}
+
 /* --- rule 0: a second signer --- */
 
 /* The kill waits for no step. A restart follows it, so that the node's supervisor leaves it down and a
@@ -237,10 +252,8 @@ static struct owner_action decide_for_ladder(struct owner_record *record,
         record->wanted[CAUSE_RESTART] = WANT_NOTHING;
         record->owes_start = false;
     }
-    if (record->wanted[CAUSE_RESTART] != WANT_NOTHING) {
-        record->owes_start = true;
-        return begin_change(record, sight, CAUSE_RESTART);
-    }
+    if (record->wanted[CAUSE_RESTART] != WANT_NOTHING)
+        return begin_restart(record, sight, CAUSE_RESTART);
     if (record->owes_start && record->wanted[CAUSE_LADDER] == WANT_NOTHING)
         record->wanted[CAUSE_LADDER] = WANT_LAUNCH;
     if (record->wanted[CAUSE_LADDER] == WANT_NOTHING)
@@ -260,6 +273,13 @@ static bool has_outdated_request(const struct owner_record *record, const struct
     return requests_have_outdated(&record->requests) && !sight->is_installing;
 }
 
+/* Returns whether the turn's step could lead to such an install. A start cannot, nor can a rollback. */
+static bool is_turn_outdated(const struct owner_record *record, const struct owner_sight *sight)
+{
+    return has_outdated_request(record, sight) &&
+           (sight->turn_step == STEP_STOP || sight->turn_step == STEP_REINIT);
+}
+
 /* Restarts a stuck node as it is, so that a version on trial keeps its way back. */
 static struct owner_action restart_stuck_node(struct owner_record *record,
                                               const struct owner_sight *sight)
@@ -272,21 +292,24 @@ static struct owner_action restart_stuck_node(struct owner_record *record,
     return begin_next_step(record, BECAUSE_NODE_IS_STUCK);
 }
 
-/* Starts a node that a restart has stopped, unless the turn or the operator has taken it since. */
+/* Starts a node that a restart has stopped, unless the turn or the operator has taken it since. After
+ * a failure that is repeated until the node is back. A turn that waits for a step repeats its own. */
 static struct owner_action decide_without_goal(struct owner_record *record,
                                                const struct owner_sight *sight)
 {
     bool is_taken =
         sight->is_in_maintenance || (sight->is_turn_away && sight->turn_step != STEP_START);
-    record->owes_start &= !is_taken;
-    if (record->owes_start) {
+    bool has_failed = record->failed_starts > 0;
+    record->owes_start &= !is_taken && !(has_failed && sight->is_back);
+    if (record->owes_start &&
+        (!has_failed || (sight->is_retry_due && sight->turn_step == STEP_NONE))) {
         record->doing = (struct owner_change){
             .cause = CAUSE_RESTART, .goal = WANT_START, .steps_left = BIT(OWNER_START)};
         return begin_next_step(record, BECAUSE_START_IS_OWED);
     }
     if (sight->is_in_maintenance)
         return (struct owner_action){OWNER_LEAVE_ALONE, BECAUSE_MAINTENANCE};
-    if (sight->is_stuck && !sight->is_turn_away)
+    if (sight->is_stuck && !sight->is_turn_away && !record->owes_start)
         return restart_stuck_node(record, sight);
     return sight->is_turn_away ? (struct owner_action){OWNER_LEAVE_ALONE, BECAUSE_TURN}
                                : (struct owner_action){OWNER_KEEP_UP, BECAUSE_NOTHING_IS_ASKED};
@@ -300,17 +323,12 @@ static struct owner_action decide_on_running_chain(struct owner_record *record,
         return (struct owner_action){OWNER_END_REQUESTS, BECAUSE_ERA_HAS_ENDED};
     if (wanted[CAUSE_HEIGHT] != WANT_NOTHING && !sight->is_in_maintenance)
         return begin_change(record, sight, CAUSE_HEIGHT);
-    if (wanted[CAUSE_RESTART] != WANT_NOTHING) {
-        record->owes_start = true;
-        return begin_change(record, sight, CAUSE_RESTART);
-    }
-    if (wanted[CAUSE_TURN] != WANT_NOTHING && !has_outdated_request(record, sight))
+    if (wanted[CAUSE_RESTART] != WANT_NOTHING)
+        return begin_restart(record, sight, CAUSE_RESTART);
+    if (wanted[CAUSE_TURN] != WANT_NOTHING && !is_turn_outdated(record, sight))
         return begin_change(record, sight, CAUSE_TURN);
-    if (wanted[CAUSE_SETTING] != WANT_NOTHING && !sight->is_in_maintenance &&
-        !sight->is_turn_away) {
-        record->owes_start = true;
-        return begin_change(record, sight, CAUSE_SETTING);
-    }
+    if (wanted[CAUSE_SETTING] != WANT_NOTHING && !sight->is_in_maintenance && !sight->is_turn_away)
+        return begin_restart(record, sight, CAUSE_SETTING);
     return decide_without_goal(record, sight);
 }
 
@@ -327,10 +345,8 @@ static struct owner_action apply_rules(struct owner_record *record, const struct
     if (cause != CAUSE_NONE && !ladder_asks)
         return begin_next_step(record, get_reason(cause));
     record->doing = (struct owner_change){.cause = CAUSE_NONE};
-    if (sight->signs_elsewhere && record->wanted[CAUSE_RESTART] != WANT_NOTHING) {
-        record->owes_start = true;
-        return begin_change(record, sight, CAUSE_RESTART);
-    }
+    if (sight->signs_elsewhere && record->wanted[CAUSE_RESTART] != WANT_NOTHING)
+        return begin_restart(record, sight, CAUSE_RESTART);
     if (sight->ladder != OWNER_LADDER_AWAY)
         return decide_for_ladder(record, sight);
     bool must_wait = is_held_down(record, sight) && !sight->runs;
@@ -344,6 +360,8 @@ struct owner_action owner_decide(struct owner_record *record, const struct owner
         record->wanted[CAUSE_TURN] = WANT_NOTHING; /* the turn has dropped that step since */
     record->is_lent &= sight->is_in_maintenance;
     const struct owner_action action = apply_rules(record, sight);
+    if (!record->owes_start)
+        record->failed_starts = 0;
     if (action.verb != OWNER_END_REQUESTS && action.verb != OWNER_KILL)
         record->wanted[CAUSE_HEIGHT] = record->wanted[CAUSE_SETTING] = WANT_NOTHING;
     return action;
@@ -351,17 +369,29 @@ struct owner_action owner_decide(struct owner_record *record, const struct owner
 
 /* --- the end of a step --- */
 
-/* Notes what the step has done to the node. A start that has failed is owed no longer: the driver,
- * the turn or the upgrade tries again, each at its own pace. */
+/* Returns whether a start that has not succeeded is now someone else's to repeat: an upgrade does
+ * that at its own pace, and so does a turn or a maintenance that has interrupted it. */
+static bool is_start_handed_over(const struct owner_record *record)
+{
+    const struct owner_change *doing = &record->doing;
+    return owner_is_upgrade(doing) ||
+           (doing->is_interrupted && record->wanted[CAUSE_RESTART] == WANT_NOTHING);
+}
+
+/* Notes what the step has done to the node. */
 static void note_node(struct owner_record *record, bool ok)
 {
     const struct owner_change *doing = &record->doing;
-    bool has_started = doing->step == OWNER_START || doing->step == OWNER_RESTORE;
-    if (doing->step == OWNER_STOP || doing->step == OWNER_INSTALL || has_started)
-        record->is_stopped = ok && !has_started && doing->cause == CAUSE_LADDER;
-    if (has_started || (!ok && doing->cause == CAUSE_LADDER))
+    bool is_start = doing->step == OWNER_START || doing->step == OWNER_RESTORE;
+    if (doing->step == OWNER_STOP || doing->step == OWNER_INSTALL || is_start)
+        record->is_stopped = ok && !is_start && doing->cause == CAUSE_LADDER;
+    if ((is_start && (ok || is_start_handed_over(record))) || (!ok && doing->cause == CAUSE_LADDER))
         record->owes_start = false;
-    if (has_started && ok)
+    if (!record->owes_start)
+        record->failed_starts = 0;
+    else if (is_start && !doing->is_interrupted)
+        record->failed_starts++;
+    if (is_start && ok)
         record->is_lent = false;
 }
 

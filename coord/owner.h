@@ -82,6 +82,7 @@ struct owner_record {
     enum owner_goal wanted[CAUSE_COUNT];
     struct owner_change doing;
     bool is_stopped; /* by this agent, for the ladder; a boot of the host could have started it */
+    uint32_t failed_starts; /* since the start became owed; 0 if none is owed */
     /* This outlasts the agent too. The owner only reads it. */
     struct life life;
 };
@@ -98,8 +99,11 @@ struct owner_sight {
     bool is_stuck;      /* it has halted, hangs or has crashed, and nothing else restarts it */
     bool is_starting;   /* the step in progress has changed all that it will, and starts the node */
     bool waits_at_gate; /* it waits for start_decide(), or for another agent of this host */
+    /* the node, after an owed start has failed */
+    bool is_back;      /* it has come up all the same, whoever has started it */
+    bool is_retry_due; /* it is down, the pause is over, and no driver keeps it up */
     /* the turn */
-    bool is_turn_running; /* it takes events */
+    bool is_turn_running; /* it takes events, and its requests can be ended */
     bool is_in_maintenance;
     bool ends_with_boot;            /* that maintenance */
     bool is_return_queued;          /* to the previous version */
@@ -177,8 +181,11 @@ enum owner_routine { ROUTINE_RESTART, ROUTINE_PAUSE_UNTIL_BOOT };
 /* Returns whether an earlier request covers this one, which must then leave it as it is. */
 bool owner_covers_routine(const struct owner_sight *sight, enum owner_routine routine);
 
-/* Returns whether a restart without a turn is asked for, or has not started the node yet. */
+/* Returns whether a restart without a turn is asked for, or has not tried to start the node yet. */
 bool owner_is_restarting(const struct owner_record *record);
+
+/* Returns whether an owed start has failed, and is being repeated. That keeps no other request waiting. */
+bool owner_repeats_start(const struct owner_record *record);
 
 const char *owner_name_step(enum owner_step step);
 

@@ -49,10 +49,24 @@ static bool is_restart_harmless(const struct agent *agent, const struct coord_no
            agent->guard.signing.needs_restart;
 }
 
+/* Returns whether a request finds the node down because its owed start has failed. A maintenance also
+ * ends a start that the gate keeps waiting, unless the key signs elsewhere: that validator is needed. */
+static bool is_start_in_vain(const struct agent *agent, const struct coord_node *node)
+{
+    enum coord_errand errand = agent->core.memory.errand;
+    if (errand == ERRAND_NONE || node->reachable || !agent->owner.owes_start)
+        return false;
+    return owner_repeats_start(&agent->owner) ||
+           (errand == ERRAND_MAINTENANCE && agent->node.step == STEP_START &&
+            runtime_waits_at_gate(agent->runtime) && !start_is_allowed(agent->guard.answer) &&
+            !start_is_delayed(agent->guard.answer) && !guard_signs_elsewhere(agent));
+}
+
 void agent_judge_trial(struct agent *agent, struct coord_node *node)
 {
     guard_judge_trial(agent, node);
-    node->halted = has_chain_stopped(agent, node) || is_restart_harmless(agent, node);
+    node->halted = has_chain_stopped(agent, node) || is_restart_harmless(agent, node) ||
+                   is_start_in_vain(agent, node);
 }
 
 /* --- evidence that the node works ---
@@ -139,12 +153,20 @@ static uint32_t count_new_blocks(const struct agent *agent, uint32_t taken)
     return is_returning && guard_has_previous_version(agent) && taken < PROOF_BLOCKS ? 0 : taken;
 }
 
+/* Returns whether the agent runs the node itself, and has it down for maintenance. What answers then
+ * is a node that something else has started, whose signatures must not end that maintenance. */
+static bool is_own_process_held_down(const struct agent *agent)
+{
+    return agent->runtime && runtime_traits(agent->runtime)->is_parent &&
+           agent_is_in_maintenance(agent) && runtime_health(agent->runtime) == RUNTIME_DOWN;
+}
+
 struct coord_node agent_derive_node_state(struct agent *agent)
 {
     const struct node_answer answer =
         agent->follow.blind ? read_answer_from_comparison(agent) : read_answer_from_feed(agent);
     struct height *since = &agent->queries.node_since;
-    if (!answer.given) {
+    if (!answer.given || is_own_process_held_down(agent)) {
         *since = HEIGHT_NONE;
         return infer_state_without_answer(agent);
     }

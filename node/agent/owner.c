@@ -138,7 +138,8 @@ static void begin_step(struct agent *agent)
     agent->node.step = step;
     agent->node.step_ms = zclock_mono();
     agent->node.facts.must_not_sign = guard_signs_elsewhere(agent);
-    if ((step == STEP_START || step == STEP_RESTORE) && agent->owner.owes_start)
+    if ((step == STEP_START || step == STEP_RESTORE) && agent->owner.owes_start &&
+        !owner_repeats_start(&agent->owner))
         restart_note_start(agent);
     if (step == STEP_NONE)
         upgrade_begin_work(agent);
@@ -249,26 +250,38 @@ static struct owner_sight gather_sight(struct agent *agent)
                                 .signs_elsewhere = guard_signs_elsewhere(agent),
                                 .is_second_signer = is_kill_due(agent)};
     upgrade_add_sight(agent, &sight);
+    restart_add_sight(agent, &sight);
     sight.runs = (sight.is_in_maintenance || sight.is_stuck) && guard_is_node_seen_running(agent);
     if (agent->owner.wanted[CAUSE_TURN] != WANT_NOTHING)
         add_versions(agent, &sight);
     return sight;
 }
 
+/* Asks the owner, and carries out the actions that come before its other rules. Requests that cannot
+ * be ended, as on a full disk, wait for the next decision, and keep no later rule from applying. */
+static struct owner_action find_next_action(struct agent *agent)
+{
+    bool can_end_requests = true;
+    for (;;) {
+        struct owner_sight sight = gather_sight(agent);
+        sight.is_turn_running &= can_end_requests;
+        const struct owner_action action = owner_decide(&agent->owner, &sight);
+        if (action.verb == OWNER_KILL)
+            kill_second_signer(agent);
+        else if (action.verb == OWNER_END_REQUESTS)
+            can_end_requests = end_outdated_requests(agent);
+        else
+            return action;
+    }
+}
+
 /* NOLINTNEXTLINE(misc-no-recursion): see begin_step(). */
 void agent_decide_now(void *owner)
 {
     struct agent *agent = owner;
-    struct owner_action action;
     if (!agent->runtime)
         return;
-    do {
-        const struct owner_sight sight = gather_sight(agent);
-        action = owner_decide(&agent->owner, &sight);
-        if (action.verb == OWNER_KILL)
-            kill_second_signer(agent);
-    } while (action.verb == OWNER_KILL ||
-             (action.verb == OWNER_END_REQUESTS && end_outdated_requests(agent)));
+    const struct owner_action action = find_next_action(agent);
     agent_save_record(agent);
     if (action.verb == OWNER_BEGIN || action.verb == OWNER_INTERRUPT)
         agent_say(agent, action.reason == BECAUSE_NODE_IS_STUCK ? LEVEL_INFO : LEVEL_DEBUG,
@@ -358,6 +371,7 @@ void agent_end_step(struct agent *agent, bool ok, const char *text)
     bool is_withdrawn = step == STEP_STOP && done.cause != CAUSE_RESTART && group_end_stop(agent);
     bool is_upgrade = owner_is_upgrade(&done);
     bool was_restarting = agent->owner.owes_start;
+    uint32_t failed_starts = agent->owner.failed_starts;
     if (step != STEP_NONE)
         note_driver_step(agent, ok, text);
     bool is_late = !ok && step != STEP_NONE && is_disk_at_fault(agent, text);
@@ -369,7 +383,7 @@ void agent_end_step(struct agent *agent, bool ok, const char *text)
     if (!ok && is_over && !is_late && !is_withdrawn)
         text_fit(agent->node.failure, sizeof agent->node.failure, "%s", text);
     if (was_restarting)
-        restart_note_step_end(agent, ok || !is_over || is_withdrawn, text);
+        restart_note_step_end(agent, ok || !is_over || is_withdrawn, failed_starts, text);
     if (is_over && is_upgrade)
         upgrade_end_change(agent, &done, ok, is_late, text);
     if (is_over && done.cause == CAUSE_TURN && !is_late)

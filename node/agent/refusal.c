@@ -86,7 +86,8 @@ static json_t *refuse_if_never_permitted(const struct agent *agent,
                   !request->force && settings_watches_only(agent->settings) &&
                   !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
     bool signs = !agent->core.node.halted && !agent->node.halted && !agent->alarm.is_silent &&
-                 agent_is_ready(agent) && view_live(agent_view(agent), agent->core.self);
+                 !owner_repeats_start(&agent->owner) && agent_is_ready(agent) &&
+                 view_live(agent_view(agent), agent->core.self);
     struct agent_reason why = {.code = NULL};
     if (begins && signs && agent_in_set(agent))
         why = permit_decide(agent, agent_expected_ms(agent, request)).why;
@@ -181,12 +182,11 @@ static json_t *refuse_if_node_cannot_restart(const struct agent *agent,
     return NULL;
 }
 
-/* Returns a JSON refusal if a plain restart would interrupt what might be a migration. */
+/* Returns a JSON refusal if a plain restart would interrupt a new version that is seen to work on its data. */
 static json_t *refuse_if_migrating(const struct agent *agent, const struct agent_request *request)
 {
     bool only_restarts = request->question == ASK_REBOOT && !*request->target && !request->restore;
-    bool might_migrate = agent->alarm.is_migrating || agent->alarm.might_migrate_unseen;
-    if (!only_restarts || request->now || !might_migrate)
+    if (!only_restarts || request->now || !agent->alarm.is_migrating)
         return NULL;
     return json_refusal(COMMAND_REFUSED, "migrating",
                         "the new version has not opened its RPC, so it might be "

@@ -11,7 +11,8 @@
 #include "node/upgrade/steps.h"
 #include "node/upgrade/upgrade.h"
 
-#define RETURN_MS 60000 /* after its start, the node has so long to give evidence */
+#define RETURN_MS 60000    /* after its start, the node has so long to give evidence */
+#define RETRY_STEP_MS 5000 /* by which the pause after a failed start grows, up to limits.retry */
 
 /* --- the request --- */
 
@@ -47,7 +48,7 @@ json_t *restart_find_refusal(const struct agent *agent, const struct agent_reque
     bool is_changing = agent->node.step != STEP_NONE || agent->core.memory.step == STEP_REINIT ||
                        agent->owner.life.stage == LIFE_RETURNING;
     json_t *refusal = upgrade_refusal(agent, "restart");
-    if (refusal || (is_starting && request->now))
+    if (refusal || (is_starting && (request->now || owner_repeats_start(&agent->owner))))
         return refusal;
     if (owner_is_restarting(&agent->owner))
         return json_refusal(COMMAND_REFUSED, "busy", "the node is being restarted already");
@@ -148,14 +149,42 @@ void restart_note_start(struct agent *agent)
     guard_forget_failure_cause(agent);
 }
 
-void restart_note_step_end(struct agent *agent, bool ok, const char *text)
+void restart_note_step_end(struct agent *agent, bool ok, uint32_t failed_starts, const char *text)
 {
+    struct node_restart *restart = &agent->node.restart;
+    bool has_start_failed = agent->owner.failed_starts > failed_starts;
     if (!ok)
-        text_fit(agent->node.restart.failure, sizeof agent->node.restart.failure, "%s", text);
-    if (agent->owner.owes_start)
+        text_fit(restart->failure, sizeof restart->failure, "%s", text);
+    if (has_start_failed) {
+        restart->failed_ms = zclock_mono();
+        restart->up_ms = 0;
+    }
+    if (agent->owner.owes_start && !(has_start_failed && failed_starts == 0))
         return;
     agent->queries.node_started_ms = zclock_mono();
     upgrade_note_restart(agent);
+}
+
+/* A node that runs without answering is not started again, but its start stays owed for a while: a
+ * supervisor might only be restarting it between two exits. */
+void restart_add_sight(struct agent *agent, struct owner_sight *sight)
+{
+    struct node_restart *restart = &agent->node.restart;
+    if (!owner_repeats_start(&agent->owner))
+        return;
+    const struct feed_own *own = agent_get_own_node(agent);
+    int64_t now_ms = zclock_mono(), retry_ms = settings_ms(agent->settings, SETTING_LIMITS_RETRY);
+    int64_t pause_ms = (int64_t)agent->owner.failed_starts * RETRY_STEP_MS;
+    bool is_up = runtime_sees_node(agent->runtime);
+    if (!is_up)
+        restart->up_ms = 0;
+    else if (restart->up_ms == 0)
+        restart->up_ms = now_ms;
+    sight->is_back = (own->answers && own->seen_ms > restart->failed_ms) ||
+                     (is_up && now_ms - restart->up_ms >= RETURN_MS);
+    sight->is_retry_due =
+        !is_up && !runtime_traits(agent->runtime)->is_parent &&
+        now_ms - restart->failed_ms >= (pause_ms < retry_ms ? pause_ms : retry_ms);
 }
 
 /* Returns the failure of a restart after which the node has had its time in vain, or NULL. A node
@@ -194,7 +223,9 @@ json_t *restart_judge_outcome(const struct agent *agent)
     if (owner_is_restarting(&agent->owner))
         return NULL;
     if (*agent->node.restart.failure)
-        return json_refusal(COMMAND_FAILED, "step", "%s", agent->node.restart.failure);
+        return json_refusal(
+            COMMAND_FAILED, "step", "%s%s", agent->node.restart.failure,
+            owner_repeats_start(&agent->owner) ? "; the start is repeated until it succeeds" : "");
     if (guard_is_crashing(agent))
         return json_refusal(COMMAND_FAILED, "node", "the node keeps exiting: %s",
                             agent->guard.cause.last_exit);

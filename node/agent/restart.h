@@ -3,7 +3,8 @@
  * take the request, as while blocks are read or during an upgrade's halt.
  *
  * It needs neither the chain nor the journal, and installs nothing. The owner of the node runs its
- * steps (coord/owner.h); this file has its refusals, its costs and its outcome. */
+ * steps (coord/owner.h); this file has its refusals, its costs, its outcome, and the pace at which a
+ * start that has failed is repeated. */
 #ifndef STAGGER_NODE_AGENT_RESTART_H
 #define STAGGER_NODE_AGENT_RESTART_H
 
@@ -21,9 +22,13 @@ void restart_node(struct agent *agent);
 /* Begins the restart that the operator has asked for, and returns the JSON answer with what that costs. */
 json_t *restart_begin(struct agent *agent, const struct agent_request *request);
 
-/* Take note that the start which a restart owes begins, and that one of its steps has ended. */
+/* Take note that the first try of the start which a restart owes begins, and that one of its steps has
+ * ended. `failed_starts` is the owner's count from before that end. */
 void restart_note_start(struct agent *agent);
-void restart_note_step_end(struct agent *agent, bool ok, const char *text);
+void restart_note_step_end(struct agent *agent, bool ok, uint32_t failed_starts, const char *text);
+
+/* Adds what has become of the node since an owed start has failed. */
+void restart_add_sight(struct agent *agent, struct owner_sight *sight);
 
 /* Returns the JSON answer for a command that waits for the restart, or NULL while there is none. */
 json_t *restart_judge_outcome(const struct agent *agent);

@@ -171,6 +171,9 @@ struct agent_queries {
 struct node_restart {
     uint64_t height;                /* the latest block before its START */
     char failure[RUNTIME_TEXT_MAX]; /* of one of its steps; "": none */
+    int64_t failed_ms; /* zclock_mono() at the end of its latest START, if that failed */
+    int64_t
+        up_ms; /* the same since when the driver has seen the node run after that; 0: it does not */
 };
 
 struct agent_node {

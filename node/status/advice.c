@@ -47,6 +47,9 @@ struct advice advise_restart(const struct agent *agent)
     if (guard_is_signer_away(agent))
         return (struct advice){.text = "bring its remote signer back, as no restart helps before"};
     struct advice advice = advise_if_safe(agent, SHELL_LINE("stagger", "reboot"), " restarts it");
+    if (*advice.text && agent->alarm.might_migrate_unseen) /* no remedy to type without a look */
+        return (struct advice){
+            .text = "`stagger reboot` restarts it, but wait if its log shows a migration"};
     if (!*advice.text)
         snprintf(advice.text, sizeof advice.text, "%s",
                  runtime_driver(agent->settings)->starts

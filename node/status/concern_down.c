@@ -206,6 +206,18 @@ static struct advice advise_on_exited_node(const struct agent *agent, const char
     return advice;
 }
 
+/* Explains why the start that the agent owes has failed, and how to end its repetitions. */
+static struct advice advise_on_owed_start(const struct agent *agent, const char *trouble)
+{
+    const struct advice log = remedy_advise_log(agent->settings);
+    struct advice advice = {.remedy = log.remedy};
+    text_fit(advice.text, sizeof advice.text,
+             "its node is down: %.250s; its start is owed, and is repeated until it succeeds; "
+             "`stagger pause --reason repair` ends that, and needs no turn; %s",
+             trouble, log.text);
+    return advice;
+}
+
 /* Advises on a node that does not answer for no known reason. `out` means that a turn has the
  * validator out of the set. */
 static struct advice advise_on_unreachable_node(const struct agent *agent, bool out)
@@ -241,6 +253,11 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct advi
     enum coord_state state = agent->core.memory.state;
     const char *trouble = agent->runtime ? agent->node.trouble : "";
     bool out = agent->turn.started && state >= COORD_PAUSED && state <= COORD_UNPAUSING;
+    bool is_owed =
+        owner_repeats_start(&agent->owner) && !agent->node.halted && !can_runtime_see_node(agent);
+    /* A driver that is the node's parent repeats the start itself, and has the later reason. */
+    if (is_owed && !(*trouble && runtime_traits(agent->runtime)->is_parent))
+        trouble = agent->node.restart.failure;
     if (!*trouble && guard_is_crashing(agent))
         trouble = agent->guard.cause.last_exit;
     if (!is_meant_to_run(agent) || planned_explains_absence(agent) ||
@@ -254,6 +271,8 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct advi
                     "log ends there, `stagger upgrade go` installs the new version; "
                     "otherwise `stagger reboot` starts the old one",
             .remedy = remedy_advise_log(agent->settings).remedy};
+    else if (is_owed)
+        *advice = advise_on_owed_start(agent, trouble);
     else if (*trouble)
         *advice = advise_on_exited_node(agent, trouble);
     else if (agent->alarm.is_loading ||

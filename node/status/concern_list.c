@@ -81,7 +81,8 @@ static bool is_node_taken_down(const struct agent *agent)
 {
     enum coord_state state = agent->core.memory.state;
     return state == COORD_OFFLINE || state == COORD_SYNCING || agent->life.suspended ||
-           owner_is_restarting(&agent->owner) || guard_signs_elsewhere(agent);
+           owner_is_restarting(&agent->owner) || owner_repeats_start(&agent->owner) ||
+           guard_signs_elsewhere(agent);
 }
 
 void concerns_describe_status(const struct agent *agent, char *text, size_t size)

@@ -112,6 +112,8 @@ static const char *describe_state(const struct agent *agent, const struct valida
                    : "its node is not started, since its key has signed elsewhere";
     if (owner_is_restarting(&agent->owner))
         return "its node is being restarted, without a turn";
+    if (owner_repeats_start(&agent->owner) && agent_node_is_wanted(agent))
+        return "a start of its node is owed; `stagger pause --reason repair` ends its repetitions";
     if (agent->life.suspended)
         return "taking the node through an upgrade";
     if (!agent->turn.started)

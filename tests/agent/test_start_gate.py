@@ -2,6 +2,7 @@
 import concurrent.futures
 import json
 import re
+import subprocess
 import unittest
 
 from tests.runbook.world import World
@@ -33,6 +34,48 @@ class DoubleSignCheck(Case):
         self.assertEqual(agent.command("reboot")[0], 0)
         agent.asked(lambda: self.net.pid(0) not in (0, before), "the node runs again")
         self.assertEqual(agent.log().count("info: the node starts 3 blocks from now"), 1, agent.log())
+
+
+class OwedStart(Case):
+    """`start` fails while the file `broken` exists."""
+
+    def setUp(self):
+        super().setUp()
+        self.broken = self.net.home / "broken"
+        node = f"exec {STAGGER} devnet node %s 0 --dir {self.net.dir}"
+        self.world.tool("node-stop", node % "stop")
+        self.world.tool("node-start", f"[ -e {self.broken} ] && echo no port is free && exit 1; " + node % "start")
+        self.agent = self.world.ready(0, {"chain.others": None, "runtime.driver": "command",
+                                          **{f"command.{step}": self.world.tools / f"node-{step}" for step in ("stop", "start")}})
+        self.broken.touch()
+        status, said = self.agent.command("reboot", "--now", "--wait")
+        self.assertEqual((status, "is repeated until it succeeds" in said), (4, True), said)
+
+    def test_it_is_repeated_until_it_succeeds(self):
+        self.agent.asked(lambda: re.search(r"(?s)no\s+port\s+is\s+free.*stagger pause", self.agent.command("status")[1]), "status says why")
+        self.broken.unlink()
+        self.agent.asked(lambda: not self.agent.status()["runtime"]["owes_start"], "the start succeeds")
+        self.assertNotEqual(self.net.pid(0), 0)
+
+    def test_a_pause_ends_it_without_a_turn(self):
+        status, said = self.agent.command("pause", "--reason", "repair", "--wait")
+        self.assertEqual(status, 0, said)
+        self.assertFalse(self.agent.status()["runtime"]["owes_start"])
+
+    def test_a_further_restart_is_accepted(self):
+        self.broken.unlink()
+        status, said = self.agent.command("reboot", "--wait")
+        self.assertEqual(status, 0, said)
+
+
+class StrayNode(Case):
+    def test_it_ends_no_maintenance(self):
+        agent = self.world.ready(0, self.world.in_its_hands())
+        status, said = agent.command("pause", "--force", "--reason", "snapshot", "--wait")
+        self.assertEqual(status, 0, said)
+        subprocess.run([STAGGER, "devnet", "node", "start", "0", "--dir", self.net.dir], check=True, capture_output=True)
+        self.net.next_blocks(10, 0)
+        self.assertEqual(agent.status()["errand"], "maintenance")
 
 
 class WithCommands(Case):

@@ -90,6 +90,51 @@ static void restart_owes_its_start_after_a_kill(void **state)
     expect(OWNER_KEEP_UP, BECAUSE_NOTHING_IS_ASKED);
 }
 
+static void fail_owed_start(void)
+{
+    owner_ask(&record, CAUSE_RESTART, WANT_STOP);
+    run_step(OWNER_STOP, BECAUSE_RESTART);
+    sight.runs = false;
+    expect_begin(OWNER_START, BECAUSE_START_IS_OWED);
+    assert_true(end_step(false));
+    assert_true(owner_repeats_start(&record));
+    assert_false(owner_is_restarting(&record));
+}
+
+static void failed_start_is_repeated_after_a_pause_and_a_kill(void **state)
+{
+    (void)state;
+    fail_owed_start();
+    sight.is_stuck = true;
+    expect(OWNER_KEEP_UP, BECAUSE_NOTHING_IS_ASKED);
+    sight.is_retry_due = true;
+    expect_begin(OWNER_START, BECAUSE_START_IS_OWED);
+    end_step(false);
+    kill_agent();
+    run_step(OWNER_START, BECAUSE_START_IS_OWED);
+    assert_false(record.owes_start);
+}
+
+static void node_that_is_back_can_be_stopped_for_good(void **state)
+{
+    (void)state;
+    fail_owed_start();
+    sight.is_back = true;
+    expect(OWNER_KEEP_UP, BECAUSE_NOTHING_IS_ASKED);
+    sight.is_back = false;
+    sight.is_retry_due = true;
+    expect(OWNER_KEEP_UP, BECAUSE_NOTHING_IS_ASKED);
+}
+
+static void maintenance_ends_an_owed_start(void **state)
+{
+    (void)state;
+    fail_owed_start();
+    sight.is_in_maintenance = sight.is_retry_due = true;
+    expect(OWNER_LEAVE_ALONE, BECAUSE_MAINTENANCE);
+    assert_false(record.owes_start);
+}
+
 static void start_yields_to_a_restart(void **state)
 {
     (void)state;
@@ -171,6 +216,22 @@ static void queued_install_ends_with_its_era(void **state)
     expect(OWNER_END_REQUESTS, BECAUSE_ERA_HAS_ENDED);
     assert_true(requests_end_outdated(&record.requests));
     assert_int_equal(requests_find(&record.requests, id)->stage, REQUEST_OUTDATED);
+}
+
+static void request_that_cannot_be_ended_delays_only_its_install(void **state)
+{
+    const struct request patch = {.kind = REQUEST_INSTALL, .version = "v1.1", .needs_turn = true};
+    (void)state;
+    (void)requests_accept(&record.requests, &patch);
+    requests_enter_era(&record.requests, 500);
+    owner_ask(&record, CAUSE_HEIGHT, WANT_START);
+    expect(OWNER_END_REQUESTS, BECAUSE_ERA_HAS_ENDED);
+    sight.is_turn_running = false;
+    run_step(OWNER_START, BECAUSE_HEIGHT);
+    ask_for_turn(STEP_STOP);
+    expect(OWNER_KEEP_UP, BECAUSE_NOTHING_IS_ASKED);
+    ask_for_turn(STEP_START);
+    run_step(OWNER_START, BECAUSE_TURN);
 }
 
 static void queued_restart_outlasts_its_era(void **state)
@@ -272,6 +333,9 @@ int main(void)
         STORY(preview_begins_after_the_work_in_progress),
         STORY(failed_install_ends_its_change),
         STORY(restart_owes_its_start_after_a_kill),
+        STORY(failed_start_is_repeated_after_a_pause_and_a_kill),
+        STORY(node_that_is_back_can_be_stopped_for_good),
+        STORY(maintenance_ends_an_owed_start),
         STORY(start_yields_to_a_restart),
         STORY(crashed_node_is_started_as_it_is),
         STORY(node_at_a_cancelled_height_is_restarted),
@@ -280,6 +344,7 @@ int main(void)
         STORY(setting_is_written_while_the_node_is_down),
         STORY(maintenance_keeps_a_height_away),
         STORY(queued_install_ends_with_its_era),
+        STORY(request_that_cannot_be_ended_delays_only_its_install),
         STORY(queued_restart_outlasts_its_era),
         STORY(ladder_takes_the_node_from_a_turn),
         STORY(attempt_stops_the_node_again_after_a_kill),

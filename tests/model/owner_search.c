@@ -1,7 +1,8 @@
 /* Searches every order of events on a small simulated host for a step of the node's owner that
  * breaks an invariant (coord/HOST.md). The agent can be killed at any moment, and any step can fail.
  * From each state it also lets the accidents stop, and checks that all that was asked for ends.
- * Each world has a part of the events, since all of them together have too many orders. */
+ * Each world has a part of the events, since all of them together have too many orders. It is searched
+ * with a driver that keeps the node up, and with one that starts it only in a step. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +20,8 @@ enum event {
     OPERATOR_UNPAUSES,
     PARTS_ASK,
     TURN_COMES,
+    DRIVER_STARTS_NODE,
+    PAUSE_ENDS, /* after a start that has failed */
     CALM_COUNT,
     /* These happen once. */
     PATCH_IS_REQUESTED = CALM_COUNT,
@@ -51,6 +54,8 @@ static const char *const event_names[EVENT_COUNT] = {"the step succeeds",
                                                      "the operator unpauses",
                                                      "each part asks again",
                                                      "the turn comes",
+                                                     "the driver starts the node",
+                                                     "the pause before the next start ends",
                                                      "a patch is requested",
                                                      "a restart without a turn is requested",
                                                      "a setting is due",
@@ -113,8 +118,11 @@ struct host {
     bool ends_with_boot, is_work_unfinished; /* of the maintenance */
     int64_t written_ns, past_ns;             /* of upgrade-info.json */
     bool is_suspended, is_launch_done, is_return, has_attempts_version;
-    bool is_kept_up;      /* a driver that is the node's parent would start it */
-    bool is_left_stopped; /* by a restart or a setting, which no other driver undoes */
+    bool is_parent;  /* the driver keeps the node up when the owner says so */
+    bool is_kept_up; /* the owner has said so */
+    bool is_retry_due;
+    bool
+        is_left_stopped; /* by a restart or a setting; no one has started it or taken it over since */
     bool signs_elsewhere;
     bool is_revived; /* it was killed, and its supervisor has not been told to leave it down */
 };
@@ -180,6 +188,8 @@ static struct owner_sight look(const struct host *host)
     enum coord_step_kind turn_step = host->is_suspended ? STEP_NONE : host->turn_step;
     struct owner_sight sight = {.runs = host->runs,
                                 .is_stuck = host->is_stuck,
+                                .is_back = host->runs,
+                                .is_retry_due = host->is_retry_due,
                                 .ends_with_boot = host->ends_with_boot,
                                 .is_return_queued = is_queued(host, REQUEST_RETURN),
                                 .is_starting = host->record.doing.step == OWNER_START,
@@ -248,6 +258,9 @@ static void decide(struct host *host)
     require(!was_busy || action.verb == OWNER_WAIT || action.verb == OWNER_INTERRUPT, "whole");
     if (action.verb != OWNER_BEGIN)
         return;
+    require(action.reason != BECAUSE_START_IS_OWED || host->record.failed_starts == 0 ||
+                (host->is_retry_due && !host->runs),
+            "converges");
     host->is_suspended |= host->record.doing.cause == CAUSE_LADDER;
     /* A change that has begun before a kill goes on. Its start waits at the gate. */
     check_step(host, was_held && !has_happened(host, SPARE_SIGNS));
@@ -317,8 +330,8 @@ static void end_step(struct host *host, bool ok)
     const struct owner_change done = host->record.doing;
     if (ok)
         apply_step(host, &done);
-    host->is_stuck &= done.step != OWNER_START;
-    host->is_left_stopped &= ok || done.step != OWNER_START; /* status reports that failure */
+    host->is_stuck &= !ok || done.step != OWNER_START;
+    host->is_retry_due = false;
     host->is_launch_done &= done.cause != CAUSE_LADDER;
     if (owner_end_step(&host->record, ok) && ok)
         report_success(host, &done);
@@ -329,6 +342,7 @@ static void kill_agent(struct host *host)
     struct owner_record *record = &host->record;
     memset(record->wanted, 0, sizeof record->wanted);
     memset(&record->doing, 0, sizeof record->doing);
+    record->failed_starts = 0;
     record->is_stopped = host->is_launch_done = host->is_revived = false;
     host->is_suspended = host->ladder_goal != WANT_NOTHING;
     ask_again(host);
@@ -354,6 +368,10 @@ static bool is_possible(const struct host *host, enum event event)
         [OPERATOR_UNPAUSES] = host->is_in_maintenance,
         [PARTS_ASK] = !is_busy && has_work(host),
         [TURN_COMES] = is_free && find_queued(host),
+        [DRIVER_STARTS_NODE] =
+            host->is_parent && host->is_kept_up && !host->runs && !host->signs_elsewhere,
+        [PAUSE_ENDS] = !host->is_parent && !is_busy && !host->is_retry_due &&
+                       owner_repeats_start(&host->record),
         [PATCH_IS_REQUESTED] = !has_halted,
         [RESTART_IS_REQUESTED] = !host->is_in_maintenance && (!has_halted || host->is_launch_done),
         [SETTING_IS_DUE] = !has_halted,
@@ -434,9 +452,10 @@ static void apply_event(struct host *host, enum event event)
         host->is_in_maintenance = false;
     }
     host->is_in_maintenance ^= event == OPERATOR_PAUSES || event == OPERATOR_UNPAUSES;
-    host->runs = event == HOST_BOOTS ||
+    host->is_retry_due |= event == PAUSE_ENDS;
+    host->runs = event == HOST_BOOTS || event == DRIVER_STARTS_NODE ||
                  (host->runs && event != OPERATOR_STOPS_NODE && event != NODE_CRASHES);
-    host->is_stuck |= event == NODE_CRASHES;
+    host->is_stuck = event == NODE_CRASHES || (host->is_stuck && event != DRIVER_STARTS_NODE);
     host->signs_elsewhere ^= event == SPARE_SIGNS || event == OPERATOR_RELEASES_KEY;
     host->is_left_stopped &= !host->runs && event != OPERATOR_PAUSES;
     record->is_lent |= event == OPERATOR_LENDS_NODE;
@@ -475,9 +494,11 @@ static void check_that_requests_end(struct host host)
             event++;
         }
     }
-    require(!owner_is_restarting(&host.record) && !host.is_left_stopped && !host.is_stuck,
-            "requests-end");
-    require(host.runs || host.is_kept_up || has_happened(&host, OPERATOR_STOPS_NODE),
+    require(!host.record.owes_start && !host.is_left_stopped, "converges");
+    require(!owner_is_restarting(&host.record) && !host.is_stuck, "requests-end");
+    /* After a maintenance it is the turn that starts the node, which this host leaves out. */
+    require(host.runs || (!host.is_parent && has_happened(&host, OPERATOR_PAUSES)) ||
+                has_happened(&host, OPERATOR_STOPS_NODE),
             "requests-end");
     depth = depth_before;
 }
@@ -503,6 +524,10 @@ static bool remember(const struct host *host, uint32_t *count)
                                (uint64_t)host->past_ns,
                                record->versions.list[0].fingerprint,
                                record->owes_start,
+                               record->failed_starts > 0,
+                               host->is_parent,
+                               host->is_kept_up,
+                               host->is_retry_due,
                                record->is_lent,
                                record->is_stopped,
                                record->wanted[CAUSE_LADDER],
@@ -560,9 +585,12 @@ static void explore(const struct host *host, uint32_t *count)
 int main(void)
 {
     uint32_t count = 0;
-    for (size_t i = 0; i < sizeof worlds / sizeof *worlds; i++) {
-        struct host host = {
-            .world = worlds[i], .runs = true, .is_kept_up = true, .version = FIRST_VERSION};
+    for (size_t i = 0; i < 2 * sizeof worlds / sizeof *worlds; i++) {
+        struct host host = {.world = worlds[i / 2],
+                            .runs = true,
+                            .is_parent = i % 2,
+                            .is_kept_up = true,
+                            .version = FIRST_VERSION};
         watch_node(&host);
         explore(&host, &count);
     }

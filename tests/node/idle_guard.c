@@ -124,9 +124,14 @@ void restart_note_start(struct agent *a)
     (void)a;
 }
 
-void restart_note_step_end(struct agent *a, bool ok, const char *text)
+void restart_note_step_end(struct agent *a, bool ok, uint32_t failed_starts, const char *text)
 {
-    (void)a, (void)ok, (void)text;
+    (void)a, (void)ok, (void)failed_starts, (void)text;
+}
+
+void restart_add_sight(struct agent *a, struct owner_sight *sight)
+{
+    (void)a, (void)sight;
 }
 
 void upgrade_add_sight(const struct agent *a, struct owner_sight *sight)

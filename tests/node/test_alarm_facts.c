@@ -175,8 +175,7 @@ static void a_plain_reboot_spares_a_migration(void **state)
     night.agent->owner.life = (struct life){.stage = LIFE_FINAL, .is_upgraded = true};
     night.agent->guard.progress.answers = false;
     poll_after(0);
-    assert_true(is_refused_as_migration(false)); /* it cannot be watched */
-    assert_false(is_refused_as_migration(true));
+    assert_false(is_refused_as_migration(false)); /* it cannot be watched, and might have exited */
 
     node_pid = 1;
     is_node_active = true;
@@ -184,6 +183,7 @@ static void a_plain_reboot_spares_a_migration(void **state)
     is_node_active = false;
     poll_after(29000);
     assert_true(is_refused_as_migration(false));
+    assert_false(is_refused_as_migration(true));
     poll_after(1000);
     assert_false(is_refused_as_migration(false));
 }

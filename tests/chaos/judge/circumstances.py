@@ -118,7 +118,7 @@ def is_start_gated(case: Case) -> bool:
     latest = case.find_latest_run(case.since)
     return any(one.signing_state < max(states, default=MISSING_STATE) or not one.live_data_whole for one in present) or \
         bool(restores and restores[-1].status != 0) or \
-        (latest.by == Actor.OPERATOR and history.count_events(latest.at - 20, case.until, Event.NODE_STOPPED_BY_HAND) > 0)
+        (latest.by == Actor.OPERATOR and history.count_events(max(latest.at - 20, history.began_at), case.until, Event.NODE_STOPPED_BY_HAND) > 0)
 
 
 def has_erased_first_signature(case: Case) -> bool:

@@ -23,9 +23,9 @@ TURN_S = 12 * 60  # in which a healthy validator gets its turn among healthy oth
 
 
 def is_at_rest(status: Status) -> bool:
-    answer = status.answer
+    answer, runtime = status.answer, status.answer.get("runtime") or {}
     return answer.get("state") in ("IDLE", "DONE") and answer.get("errand") == "none" and not answer.get("reboot_later") and \
-        (answer.get("runtime") or {}).get("step") == "none" and not (answer.get("upgrade") or {}).get("stands")
+        runtime.get("step") == "none" and not runtime.get("owes_start") and not (answer.get("upgrade") or {}).get("stands")
 
 
 def is_restart(command: Command) -> bool:
