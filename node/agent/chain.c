@@ -150,6 +150,14 @@ static void look_closed(struct agent *agent)
         runtime_closed(agent->runtime, own->why);
 }
 
+/* Returns whether the core has to hear again that the node is down. After a maintenance in which the validator has stayed in the set,
+ * it starts the node only at its next event, and no block comes without that node. */
+static bool has_core_missed_down_node(const struct coord *core)
+{
+    return core->memory.state == COORD_SETTLING && core->memory.step == STEP_NONE &&
+           core->again.ms == INSTANT_NEVER.ms && !core->node.reachable && !core->node.is_upgrading;
+}
+
 void agent_tell_node(struct agent *agent)
 {
     if (!agent->turn.started || agent->follow.blind)
@@ -158,7 +166,7 @@ void agent_tell_node(struct agent *agent)
     struct coord_event event = {.kind = EVENT_NODE, .node = agent_derive_node_state(agent)};
     if (!agent_judge_upgrade(agent, &event.node))
         agent_judge_trial(agent, &event.node);
-    if (same_node(&agent->core.node, &event.node))
+    if (same_node(&agent->core.node, &event.node) && !has_core_missed_down_node(&agent->core))
         return;
     agent->queries.node_asked_ms = 0;
     if (event.node.reachable && (!agent->core.node.reachable ||

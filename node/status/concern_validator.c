@@ -257,21 +257,19 @@ bool concerns_lack_funds_for_return(const struct agent *agent, struct advice *ad
 
 /* Reports a validator that misses blocks because its maintenance began while the chain had halted.
  * No pause transaction was possible then, so it is still in the set when blocks come again. So is one
- * that had to be unpaused for an upgrade, or that could get no turn as its new version signed nothing. */
+ * that had to be unpaused for an upgrade, or that could get no turn as its node signed nothing or failed to start. */
 static void check_maintenance_without_pause(const struct agent *agent, struct concerns *all)
 {
     const struct coord_memory *m = &agent->core.memory;
-    const char *why =
-        coord_was_unpaused(m)
-            ? "this validator misses blocks, since it is in the set during its maintenance"
-            : "the chain makes blocks again, and this validator misses them, since it was not paused while the chain had halted";
     if (coord_in_maintenance(m) && (m->pause.n == 0 || coord_was_unpaused(m)) &&
         agent_is_ready(agent) && agent_in_set(agent) && agent_silent_ms(agent, HALTED_MS) == 0 &&
         !view_live(agent_view(agent), agent->core.self) && !guard_signs_elsewhere(agent))
-        concern_set_remedy(agent,
-                           concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", 0,
-                                       "%s: start its node, then run `stagger unpause`", why),
-                           SHELL_LINE("stagger", "unpause"));
+        concern_set_remedy(
+            agent,
+            concern_add(all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", 0,
+                        "this validator misses blocks, since it is in the set during its "
+                        "maintenance: start its node, then run `stagger unpause`"),
+            SHELL_LINE("stagger", "unpause"));
 }
 
 /* Reports that the new version is still migrating the data while the validator comes closer to

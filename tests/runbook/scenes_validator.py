@@ -312,7 +312,7 @@ def paused_close_to_jail(world: World) -> None:
     world.ready(0, world.in_its_hands()).command("pause", "--reason", "a disk", "--expected", "1h", "--force", "--wait")
 
 
-@scene("check_maintenance_without_pause", says="the chain makes blocks again", limit_s=120)
+@scene("check_maintenance_without_pause", says="in the set during its maintenance", limit_s=120)
 def paused_in_a_halt(world: World) -> Acts:
     """A maintenance during a halt needs no pause, so none was sent; then the chain continues."""
     net = world.devnet()

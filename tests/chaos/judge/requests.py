@@ -140,12 +140,15 @@ def list_hanging_waits(history: History) -> Violations:
 
 def list_undone_work(history: History, command: Command) -> Iterator[tuple[str, tuple[str, ...]]]:
     """Yields what a `--wait` that has succeeded has left undone, with its excuses. A block shows a change of the set only two blocks later,
-    and a halted chain takes no pause."""
+    and a halted chain takes no pause. A pause that ends an owed start takes no turn, and so leaves the set as it is."""
     at = command.ended_at
+    latest = next((run for run in reversed(history.runs) if run.at <= at), None)
+    was_left_down = latest is not None and latest.asked_to_stop_at <= command.at
     near = [*history.find_blocks(0, at)[-1:], *history.find_blocks(at, FOREVER)[:2]]
     if is_restart(command) and not any(command.at <= run.at <= at or (run.at <= command.at < max(run.serves_at, run.at + START_S)) for run in history.runs):
         yield "the node was not restarted", excuse(history, command.at, at, "joins-turn")
-    if command.is_a("pause") and history.chain in ("kira", "dcl") and len(near) == 3 and all(block.in_set for block in near) and at - near[0].at < 2 * BLOCK_S:
+    if command.is_a("pause") and history.chain in ("kira", "dcl") and len(near) == 3 and all(block.in_set for block in near) and \
+            at - near[0].at < 2 * BLOCK_S and not was_left_down:
         yield "the validator is in the set", excuse(history, command.at, at, "mute-version")
     if command.is_a("unpause") and history.chain != "sentry" and len(near) == 3 and not any(block.in_set for block in near):
         yield "the validator is out of the set", ()
