@@ -63,6 +63,7 @@ add_library(stagger_node STATIC
     agent/page.c
     agent/peers.c
     agent/refusal.c
+    agent/rehearsal.c
     agent/request.c
     agent/restart.c
     agent/role.c

@@ -130,17 +130,19 @@ struct agent_desk {
 MUST_CHECK bool agent_control_start(struct agent *agent, struct fault *fault);
 void agent_control_stop(struct agent *agent);
 
-/* --- refusal.c --- */
-
-/* Returns the answer that refuses a command before the core hears it, or NULL. Changes nothing. */
-json_t *agent_refusal(const struct agent *agent, const struct agent_request *request);
-bool agent_accepts(const struct agent *agent, const struct shell_line *command); /* ways.accepts */
+/* --- rehearsal.c --- */
 
 /* Returns why the core would refuse a command; REASON_NONE if it would not. */
 enum coord_reason agent_rehearse(const struct agent *agent, enum coord_command command);
 
 /* The core hears commands as soon as it runs, also while the chain is out of sight. */
 bool agent_hears_commands(const struct agent *agent);
+
+/* --- refusal.c --- */
+
+/* Returns the answer that refuses a command before the core hears it, or NULL. Changes nothing. */
+json_t *agent_refusal(const struct agent *agent, const struct agent_request *request);
+bool agent_accepts(const struct agent *agent, const struct shell_line *command); /* ways.accepts */
 
 /* The request is a release for which the node has stopped. Where all have, nobody tells anything of the chain. */
 bool agent_needs_no_chain(const struct agent *agent, const struct agent_request *request);
@@ -206,13 +208,13 @@ void agent_resume_check(struct agent *agent);
 /* Returns the answer to a reboot whose target has passed its check, if it is refused or covered by an
  * earlier request; or NULL. A dry run changes nothing by it. */
 json_t *agent_judge_checked_reboot(struct agent *agent, const struct agent_request *request);
+
+/* --- undo.c --- */
+
 /* Returns whether the request would install the version that ran before the one on trial. */
 bool agent_names_previous_version(const struct agent *agent, const struct agent_request *request);
 /* Returns whether it names that version while the turn still lasts, which is then cancelled. */
 bool agent_undoes_own_turn(const struct agent *agent, const struct agent_request *request);
-
-/* --- undo.c --- */
-
 /* Changes a `rollback` into the request that carries it out. Returns NULL then, or else its answer. */
 json_t *undo_resolve_request(const struct agent *agent, struct agent_request *request);
 /* Makes a `reboot --to` the rollback that waits already, if it names that version. */
