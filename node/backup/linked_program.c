@@ -9,6 +9,7 @@
 
 #include "node/backup/copy.h"
 #include "node/base/disk.h"
+#include "node/base/file.h"
 #include "node/base/rights.h"
 
 #define LINK_NAME_MAX (NAME_MAX + sizeof TREE_SAVED_LINK)
@@ -81,7 +82,7 @@ static bool points_to_saved_bytes(const struct linking *work, const struct copie
     int OPENED present = open(target, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     int OPENED saved = openat(folder, entry->name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     return present >= 0 && saved >= 0 && rights_may_copy(-1, present) &&
-           tree_have_same_bytes(present, saved);
+           file_have_same_bytes(present, saved);
 }
 
 /* Moves the saved link of the file `path` back into its place, or removes it, if there is one. */

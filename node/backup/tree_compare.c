@@ -13,12 +13,12 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/file.h"
 #include "node/base/rights.h"
 #include "node/backup/tree.h"
 #include "node/home/places.h"
 
 #define DEPTH_MAX 32
-#define BUFFER_BYTES 32768
 #define BLOCK_BYTES 512
 #define FNV_BASIS UINT64_C(14695981039346656037)
 #define FNV_PRIME UINT64_C(1099511628211)
@@ -176,19 +176,6 @@ uint64_t tree_fingerprint_version(const struct tree_part *part)
 
 /* --- comparing --- */
 
-bool tree_have_same_bytes(int one, int other)
-{
-    char ours[BUFFER_BYTES], theirs[BUFFER_BYTES];
-    for (;;) {
-        ssize_t size = read(one, ours, sizeof ours);
-        if (size < 0 || read(other, theirs, sizeof theirs) != size ||
-            memcmp(ours, theirs, (size_t)size) != 0)
-            return false;
-        if (size == 0)
-            return true;
-    }
-}
-
 /* Returns whether the open folder at `owner` has the entry with the same bytes or link target. */
 static bool is_same_in_other(void *owner, const struct entry *entry)
 {
@@ -199,7 +186,7 @@ static bool is_same_in_other(void *owner, const struct entry *entry)
                strcmp(our_target, their_target) == 0;
     int OPENED ours = openat(entry->top, entry->path, flags);
     int OPENED theirs = openat(other, entry->path, flags);
-    return ours >= 0 && theirs >= 0 && tree_have_same_bytes(ours, theirs);
+    return file_have_same_bytes(ours, theirs);
 }
 
 /* Returns whether the open folder at `owner` has an entry with the same path. */
@@ -222,7 +209,7 @@ static bool is_same_in_copy(void *owner, const struct entry *entry)
     int OPENED linked = tree_open_linked_program(both->folder, entry->path);
     int OPENED saved =
         openat(both->copy, entry->path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-    return linked >= 0 && saved >= 0 && tree_have_same_bytes(linked, saved);
+    return file_have_same_bytes(linked, saved);
 }
 
 bool tree_equals(const struct tree_part *part, const char *other)

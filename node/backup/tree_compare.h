@@ -32,9 +32,6 @@ int tree_open_linked_program(const char *folder, const char *path);
 bool tree_visit_paths(const struct tree_part *part, bool (*visit)(void *owner, const char *path),
                       void *owner);
 
-/* Returns whether two open files have the same bytes. */
-bool tree_have_same_bytes(int one, int other);
-
 /* Returns whether the copy `other` holds the same files as the version's folder `part`, with the
  * same bytes, and no others. A linked program equals a file with its bytes. */
 bool tree_equals(const struct tree_part *part, const char *other);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/file.h"
 #include "node/base/marked.h"
 #include "node/home/upgrade_info.h"
 #include "node/backup/linked_program.h"
@@ -212,7 +213,7 @@ static bool is_binary_of_version(const struct cosmovisor *tree, const char *bina
         return false;
     int OPENED one = open(binary, flags);
     int OPENED other = open(path, flags);
-    return disk_same(binary, path) || (one >= 0 && other >= 0 && tree_have_same_bytes(one, other));
+    return disk_same(binary, path) || file_have_same_bytes(one, other);
 }
 
 void version_find_by_binary(const struct cosmovisor *tree, const char *binary,

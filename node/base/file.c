@@ -20,6 +20,7 @@
 #include "proto/base/shown.h"
 #include "node/base/rights.h"
 
+#define COMPARED_BYTES 32768
 #define DRAFT_MARK_SIZE 8 /* random bytes in the name of a file that is not complete yet */
 #define DRAFT_NAME_MAX (8 + HEX_TEXT(DRAFT_MARK_SIZE))
 
@@ -228,4 +229,21 @@ bool file_remove(const char *folder, const char *name)
     RIGHTS_OF_AGENT(folder);
     int OPENED opened = disk_folder(folder, NULL);
     return opened >= 0 && unlinkat(opened, name, 0) == 0 && fsync(opened) == 0;
+}
+
+bool file_have_same_bytes(int one, int other)
+{
+    char ours[COMPARED_BYTES], theirs[COMPARED_BYTES];
+    struct stat a, b;
+    if (fstat(one, &a) != 0 || fstat(other, &b) != 0 || a.st_size != b.st_size)
+        return false;
+    for (off_t at = 0;;) {
+        ssize_t size = pread(one, ours, sizeof ours, at);
+        if (size < 0 || pread(other, theirs, sizeof theirs, at) != size ||
+            memcmp(ours, theirs, (size_t)size) != 0)
+            return false;
+        if (size == 0)
+            return true;
+        at += size;
+    }
 }

@@ -53,4 +53,7 @@ bool file_remove(const char *folder, const char *name);
 /* SHA-256 of all of an open file, from its beginning. */
 MUST_CHECK bool file_hash(int fd, uint8_t hash[HASH_SIZE], struct fault *fault);
 
+/* Returns whether two open files have the same bytes. A descriptor of -1 differs from everything. */
+bool file_have_same_bytes(int one, int other);
+
 #endif

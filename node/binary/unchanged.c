@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "node/backup/tree_compare.h"
+#include "node/base/file.h"
 #include "node/base/launch.h"
 #include "node/binary/internal.h"
 #include "node/docker/look.h"
@@ -39,11 +40,9 @@ struct version_pair {
 
 static bool have_same_bytes(const char *one, const char *other)
 {
-    struct stat a, b;
     int OPENED first = open(one, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     int OPENED second = open(other, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    return fstat(first, &a) == 0 && fstat(second, &b) == 0 && a.st_size == b.st_size &&
-           tree_have_same_bytes(first, second);
+    return file_have_same_bytes(first, second);
 }
 
 /* Writes the folder of the version that has the binary FOLDER/bin/NAME. */

@@ -7,7 +7,6 @@
 
 #include <fcntl.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "node/base/disk.h"
@@ -106,15 +105,6 @@ bool node_binary_is_current_file(const struct host *host, const struct host_node
     return host_is_same_folder(host, path, name_version(host, node, tree, "current", current));
 }
 
-static bool have_same_bytes(int one, int other)
-{
-    struct stat a, b;
-    uint8_t first[HASH_SIZE], second[HASH_SIZE];
-    return fstat(one, &a) == 0 && fstat(other, &b) == 0 && a.st_size == b.st_size &&
-           lseek(one, 0, SEEK_SET) == 0 && file_hash(one, first, NULL) &&
-           file_hash(other, second, NULL) && memcmp(first, second, HASH_SIZE) == 0;
-}
-
 static bool is_script(int fd)
 {
     char start[2];
@@ -136,7 +126,7 @@ static bool find_version_with(const struct host *host, const struct host_node *n
         if (*name)
             text_fit(folder, HOST_PATH_MAX, "upgrades/%s", name);
         int OPENED other = open_version(host, node, tree, folder);
-        if (have_same_bytes(binary, other))
+        if (file_have_same_bytes(binary, other))
             return true;
     }
     return false;
@@ -160,8 +150,8 @@ static bool refuse_stale_tree(const struct host *host, const struct host_node *n
                      shell_quote_word(tree, one), shell_quote_word(path, other));
 }
 
-/* Returns whether the current binary might be a wrapper that starts the node's: it is a script, and the
- * node's is none, or is named in it. */
+/* Returns whether the current binary might be a wrapper that starts the node's: it is a script, and it
+ * names the node's binary, or that is no script. */
 static bool might_be_wrapper(int current, int binary, const char *path)
 {
     char text[WRAPPER_MAX] = "";
@@ -186,7 +176,7 @@ bool node_binary_check_takeover(const struct host *host, const struct host_node 
     int OPENED current = open_version(host, node, tree, "current");
     bool is_certain = binary >= 0 && (is_external || strncmp(path, "/proc/", 6) == 0 ||
                                       strcmp(launch_base_name(path), node->name) == 0);
-    if (current >= 0 && !have_same_bytes(binary, current)) {
+    if (current >= 0 && !file_have_same_bytes(binary, current)) {
         if (is_certain && !might_be_wrapper(current, binary, path))
             return refuse_stale_tree(host, node, tree, binary, fault);
         words_add_once(notes,
