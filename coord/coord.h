@@ -137,7 +137,7 @@ struct coord_policy {
     /* Neither a signature nor an upgrade ends a maintenance while the node is down, and a node that
      * has just started is not mute. A turn does not end by an old signature. False only in older journals. */
     bool heeds_node;
-    /* A pause by force begins, is repeated or is refused, and never waits for a turn. Nor does a restart wait behind the return of a
+    /* A pause by force begins, is repeated or is refused, and never waits for a turn. Nor does a restart wait for the return of a
      * node that the host reports as halted. False only in older journals. */
     bool ends_return;
 };

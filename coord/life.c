@@ -395,7 +395,7 @@ static void begin_upgrade_install(struct life *life, const struct life_sight *si
     close_way_back(life, sight);
 }
 
-/* The operator can have named a further version meanwhile. */
+/* The operator can have named a further version in the meantime. */
 static void finish_upgrade_install(struct life *life, const struct life_sight *sight)
 {
     life->is_upgraded = true;

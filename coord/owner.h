@@ -100,7 +100,7 @@ struct owner_sight {
     bool is_starting;   /* the step in progress has changed all that it will, and starts the node */
     bool waits_at_gate; /* it waits for start_decide(), or for another agent of this host */
     /* the node, after an owed start has failed */
-    bool is_back;      /* it has come up all the same, whoever has started it */
+    bool is_back;      /* it has come up anyway, no matter who has started it */
     bool is_retry_due; /* it is down, the pause is over, and no driver keeps it up */
     /* the turn */
     bool is_turn_running; /* it takes events, and its requests can be ended */

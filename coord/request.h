@@ -56,12 +56,11 @@ struct request {
     bool needs_turn; /* otherwise a rollback or an upgrade that is in progress carries it out */
     bool is_forced;  /* the operator overrules `same-era` and `runs-installed` for this version */
     uint64_t era;
-    uint64_t
-        plan; /* the fingerprint of the plan that has made it; 0: none has, or it is not known */
+    uint64_t plan; /* the fingerprint of the plan that has made it, or 0 */
     enum request_stage stage;
 };
 
-/* The fingerprints of the plans that stand; 0 where there is none. */
+/* The fingerprints of the plans that stand. A missing one is 0. */
 struct request_plans {
     uint64_t scheduled;
     uint64_t current; /* it has taken effect */

@@ -101,7 +101,7 @@ static bool is_change_overdue(const struct coord *c)
            (installs || (m->trial && m->step == STEP_START));
 }
 
-/* Returns whether a restart waits behind a return that cannot end, as the host has reported since the request. */
+/* Returns whether a restart waits for a return that cannot end, as the host has reported since the request. */
 static bool is_return_hopeless(const struct step *s)
 {
     const struct coord *c = s->c;

@@ -266,7 +266,7 @@ bool install_check_place(int tree, const char *folder, struct fault *fault)
 }
 
 /* Returns whether only the binary of the version's present folder is replaced. The operator's binary
- * alone is a patch, which keeps the libraries of the one before; a plan's is a different release. */
+ * alone is a patch, which keeps the libraries of the previous one; a plan's is a different release. */
 static bool replaces_only_binary(const struct installing *installing, bool is_alone)
 {
     return is_alone && (installing->fetch->replace_existing || !installing->earlier);

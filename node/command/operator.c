@@ -400,7 +400,7 @@ static void keep_file(void)
     (void)patch_settle(true);
 }
 
-/* Puts the staged file in place, unless the request would be refused by now. Returns the exit status. */
+/* Puts the staged file in place, unless the request would now be refused. Returns the exit status. */
 static int place_file(const struct command_call *call)
 {
     json_t *answer = NULL;

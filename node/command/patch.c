@@ -23,7 +23,7 @@ static pid_t start_child(struct command_call *call, int (*work)(struct command_c
     pid_t parent = getpid(), child = fork();
     if (child != 0)
         return child;
-    /* The child ends with the command, or it would go on downloading and installing. */
+    /* The child ends with the command, or it would keep downloading and installing. */
     (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (getppid() != parent)
         _exit(COMMAND_FAILED);

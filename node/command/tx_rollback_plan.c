@@ -65,7 +65,7 @@ static void cut_after_running_version(json_t *list, json_t *current)
         (void)json_array_append(list, current);
 }
 
-/* --- the version before it --- */
+/* --- the previous version --- */
 
 /* Returns whether the plan's resources are only other services, and not the node's binary. */
 static bool lists_only_services(const json_t *plan, const struct settings *settings)

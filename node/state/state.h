@@ -172,8 +172,7 @@ struct node_restart {
     uint64_t height;                /* the latest block before its START */
     char failure[RUNTIME_TEXT_MAX]; /* of one of its steps; "": none */
     int64_t failed_ms; /* zclock_mono() at the end of its latest START, if that failed */
-    int64_t
-        up_ms; /* the same since when the driver has seen the node run after that; 0: it does not */
+    int64_t up_ms;     /* since when the node is seen to run after that, or 0 */
 };
 
 struct agent_node {

@@ -90,9 +90,8 @@ struct halt {
     char hindrance[FAULT_MAX]; /* what the home lacks, with the remedy; or "" */
     void (*event)(struct halt *halt, struct ladder_event event); /* passes an event to halt.c */
     struct halt_voters voters;
-    struct statement built; /* attempt, genesis and state of the latest build */
-    char fix
-        [ATTEMPT_VERSION_MAX]; /* the version that a fixed binary has given that genesis, or "" */
+    struct statement built;        /* attempt, genesis and state of the latest build */
+    char fix[ATTEMPT_VERSION_MAX]; /* the version that a fixed binary has given it, or "" */
     struct halt_rehearsal rehearsal;
     struct halt_checksum announced;
     struct halt_steps work;

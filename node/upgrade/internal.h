@@ -334,9 +334,8 @@ struct upgrade_rolling {
     enum rolling_stage stage;
     /* These two are for a halt after which the others have continued without this node
      * (node.missed). */
-    bool fallen; /* it exits at each start, perhaps for another reason */
-    uint64_t
-        confirmed; /* text_hash() of its name, if the operator had confirmed it before the halt */
+    bool fallen;        /* it exits at each start, perhaps for another reason */
+    uint64_t confirmed; /* text_hash() of its name, if that was confirmed before the halt */
     int64_t again_ms;
 };
 

@@ -381,7 +381,7 @@ void rolling_prepare(struct agent *agent)
         space_check_poll(&agent->upgrade->room, agent->loop, agent->settings);
 }
 
-/* Repeats the request of a node that has missed a halt, if the core has queued it behind a return to
+/* Repeats the request of a node that has missed a halt, if the core has queued it after a return to
  * the set. It does that while it knows nothing of the node, and that return would never end. */
 static void repeat_stuck_request(struct agent *agent)
 {

@@ -39,7 +39,7 @@ void upgrade_restore_state(struct agent *agent);
  * reported its plan. */
 void upgrade_poll(struct agent *agent);
 
-/* Takes note that a step of a turn has succeeded, before the core goes on to the next one. After a
+/* Takes note that a step of a turn has succeeded, before the core begins the next one. After a
  * stop, this can cancel the turn: a plan's version is installed only while that plan is known to stand. */
 void upgrade_note_turn_step(struct agent *agent, enum coord_step_kind step);
 

@@ -121,8 +121,7 @@ struct host {
     bool is_parent;  /* the driver keeps the node up when the owner says so */
     bool is_kept_up; /* the owner has said so */
     bool is_retry_due;
-    bool
-        is_left_stopped; /* by a restart or a setting; no one has started it or taken it over since */
+    bool is_left_stopped; /* by a restart or a setting, and no one has taken it since */
     bool signs_elsewhere;
     bool is_revived; /* it was killed, and its supervisor has not been told to leave it down */
 };
