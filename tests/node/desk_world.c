@@ -15,7 +15,6 @@
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/missed_fork.h"
-#include "node/upgrade/target.h"
 #include "node/upgrade/upgrade.h"
 #include "node/state/permit.h"
 
@@ -107,12 +106,6 @@ const char *at_height_get_failing_name(const struct agent *agent)
 {
     (void)agent;
     return NULL;
-}
-
-bool target_is_awaited(const struct agent *agent)
-{
-    (void)agent;
-    return false;
 }
 
 bool at_height_name_version(struct agent *agent, const char *target, struct fault *fault);
