@@ -197,11 +197,14 @@ static void rare_blocks(void **state)
 {
     (void)state;
     struct fake_world w;
+    /* The pause counts from the proposal of block 2, which lies between these two moments. */
+    int64_t before = fake_now_ms();
     begin(&w, &(struct fake_config){4, 50, 1500, 400}, 2); /* the first and its proof */
-    int64_t start = fake_now_ms();
+    int64_t after = fake_now_ms();
     assert_false(fake_reach(&w, 3, 1000));
     assert_true(fake_reach(&w, 3, 1500));
-    assert_in_range(fake_now_ms() - start, 1300, 1900);
+    assert_true(fake_now_ms() - before >= 1500);
+    assert_true(fake_now_ms() - after <= 1900);
     assert_int_equal(fake_do(&w, 1, FAKE_JOIN), TX_TAKEN);
     assert_true(fake_reach(&w, 5, 700)); /* its block and the proof */
     assert_false(fake_reach(&w, 6, 1000));
