@@ -14,6 +14,7 @@
 #include "node/upgrade/steps.h"
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/halt.h"
+#include "node/upgrade/internal.h"
 #include "node/upgrade/missed_fork.h"
 #include "node/upgrade/upgrade.h"
 #include "node/state/permit.h"
@@ -101,21 +102,18 @@ json_t *agreed_take_plan(struct agent *agent, const char *name, uint64_t height,
     return json_refusal(COMMAND_REFUSED, "no-upgrade", "%s", name);
 }
 
-const char *at_height_get_failing_name(const struct agent *agent);
 const char *at_height_get_failing_name(const struct agent *agent)
 {
     (void)agent;
     return NULL;
 }
 
-bool at_height_name_version(struct agent *agent, const char *target, struct fault *fault);
 bool at_height_name_version(struct agent *agent, const char *target, struct fault *fault)
 {
     (void)agent;
     return fault_set(fault, "no upgrade waits for %s", target);
 }
 
-void at_height_note(struct agent *agent, enum life_event event, const struct height_plan *plan);
 void at_height_note(struct agent *agent, enum life_event event, const struct height_plan *plan)
 {
     (void)agent, (void)event, (void)plan;
@@ -326,6 +324,7 @@ static void start(void)
     assert_true(settings_read_flag(settings, SETTING_AGENT_DIR, place.dir, &fault));
     desk_agent = calloc(1, sizeof *desk_agent);
     desk_agent->settings = settings;
+    desk_agent->upgrade = calloc(1, sizeof *desk_agent->upgrade);
     desk_agent->loop = zloop_new();
     desk_agent->callbacks.accepts = agent_accepts;
     desk_agent->follow.stage = AGENT_RUNNING;
@@ -369,6 +368,7 @@ int desk_end(void **state)
     struct settings *settings = (struct settings *)desk_agent->settings;
     agent_control_stop(desk_agent);
     zloop_destroy(&desk_agent->loop);
+    free(desk_agent->upgrade);
     free(desk_agent);
     settings_destroy(&settings);
     probe_place_remove(&place);
