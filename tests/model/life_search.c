@@ -36,6 +36,7 @@ enum event {
     PLAN_IS_WITHDRAWN,
     HEIGHT_COMES,
     EARLIER_VERSION_IS_FORCED,
+    RESTART_FOLLOWS_UPGRADE,
     /* These are accidents. */
     TRIAL_FAILS,
     TURN_FORGETS_ROLLBACK,
@@ -62,6 +63,7 @@ static const char *const event_names[EVENT_COUNT] = {
     [PLAN_IS_WITHDRAWN] = "that plan is withdrawn",
     [HEIGHT_COMES] = "an upgrade's height comes",
     [EARLIER_VERSION_IS_FORCED] = "the upgrade fails, and the first version is forced",
+    [RESTART_FOLLOWS_UPGRADE] = "a restart in a turn is requested after the upgrade",
     [TRIAL_FAILS] = "the trial fails",
     [TURN_FORGETS_ROLLBACK] = "the turn asks for a start in place of its rollback",
     [STEP_FAILS] = "the step fails",
@@ -80,8 +82,9 @@ static const uint32_t worlds[] = {
         BIT(RESTART_IS_REQUESTED),
     /* A plan is withdrawn. */
     ALWAYS | BIT(PLAN_ASKS) | BIT(PLAN_IS_WITHDRAWN) | BIT(RESTART_IS_REQUESTED),
-    /* An upgrade is overruled. */
-    ALWAYS | BIT(HEIGHT_COMES) | BIT(EARLIER_VERSION_IS_FORCED) | BIT(RESTART_IS_REQUESTED),
+    /* An upgrade is overruled, or a restart follows it. */
+    ALWAYS | BIT(HEIGHT_COMES) | BIT(EARLIER_VERSION_IS_FORCED) | BIT(RESTART_IS_REQUESTED) |
+        BIT(RESTART_FOLLOWS_UPGRADE),
 };
 
 static const struct driver {
@@ -166,7 +169,8 @@ static struct life_sight look(const struct host *host)
         .has_passed = true,
         .content = host->runs ? host->installed : 0,
         .era = host->record.requests.era,
-        .has_reached_upgrade = has_happened(host, HEIGHT_COMES)};
+        .has_reached_upgrade =
+            has_happened(host, HEIGHT_COMES) && !has_happened(host, RESTART_FOLLOWS_UPGRADE)};
 }
 
 static void take_event(struct host *host, enum life_event event)
@@ -220,8 +224,8 @@ static void begin_step(struct host *host)
             "plan-owns-request");
     host->has_begun_install |= installs;
     take_event(host, doing->event);
-    if (doing->cause ==
-        CAUSE_HEIGHT) /* its data have reached the height, and the upgrade needs them */
+    /* Data that have reached the height are needed by the upgrade. */
+    if (doing->cause == CAUSE_HEIGHT)
         host->given_up = NO_VERSION;
     if (life->stage == LIFE_RETURNING && host->previous && host->installed != host->previous &&
         (was_on_trial || life_takes_way_back(doing->event)))
@@ -313,6 +317,9 @@ static void run_step(struct host *host)
         install_version(host, host->target, doing->cause == CAUSE_HEIGHT);
     if (doing->step == OWNER_RESTORE && host->previous)
         install_version(host, host->previous, false);
+    /* The operator's command undoes the latest installation, whatever the agent remembers. */
+    else if (doing->step == OWNER_RESTORE && host->driver->runs_commands && host->is_upgraded)
+        host->installed = FIRST_VERSION;
     if (doing->step == OWNER_RESTORE || doing->step == OWNER_START)
         start_node(host);
 }
@@ -383,6 +390,7 @@ static bool is_possible(const struct host *host, enum event event)
         [PLAN_IS_WITHDRAWN] = has_happened(host, PLAN_ASKS),
         [HEIGHT_COMES] = !host->is_reboot, /* a queued request ends with its era (owner_search.c) */
         [EARLIER_VERSION_IS_FORCED] = !is_busy && life_awaits_upgrade(life),
+        [RESTART_FOLLOWS_UPGRADE] = is_idle && host->is_upgraded && life->stage == LIFE_PROVEN,
         [TRIAL_FAILS] = is_idle && is_on_trial,
         [TURN_FORGETS_ROLLBACK] =
             !is_busy && host->turn_step == STEP_RESTORE && life->stage == LIFE_RETURNING,
@@ -432,6 +440,8 @@ static void apply_command(struct host *host, enum event event)
                                     .plan = PLAN};
     if (event == PATCH_IS_REQUESTED || event == TURN_COMES || event == FIX_IS_REQUESTED) {
         request_turn(host, event == FIX_IS_REQUESTED ? FIX : PATCH, false, false);
+    } else if (event == RESTART_FOLLOWS_UPGRADE) {
+        request_turn(host, NO_VERSION, false, false);
     } else if (event == ROLLBACK_IS_REQUESTED) {
         request_rollback(host);
     } else if (event == RESTART_IS_REQUESTED) {
