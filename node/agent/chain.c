@@ -256,6 +256,15 @@ static bool is_due(const struct agent *agent)
     return plan->pending && instant_since(plan->upgrade_time, agent_now()) < PLAN_MS;
 }
 
+/* Returns whether a restart waits for a node whose start has failed. The core forgets the node's state with each try, and asks again
+ * only after one that succeeds, so it would never hear that the restart needs no turn. */
+static bool is_restart_waiting_for_start(const struct agent *agent)
+{
+    return agent->core.memory.errand == ERRAND_REBOOT &&
+           agent->core.memory.state == COORD_SYNCING && agent_turn_cannot_start(agent) &&
+           !agent_get_own_node(agent)->answers;
+}
+
 void agent_chain_beat(struct agent *agent)
 {
     int64_t now_ms = zclock_mono();
@@ -269,8 +278,9 @@ void agent_chain_beat(struct agent *agent)
     if (!agent_is_follower(agent))
         self_beat(agent, now_ms);
     /* a node that stands shows nothing new while the others go on */
-    if (agent->queries.node_asked_ms > 0 ? now_ms - agent->queries.node_asked_ms >= NODE_ANSWER_MS
-                                         : agent->core.node.known)
+    if (agent->queries.node_asked_ms > 0
+            ? now_ms - agent->queries.node_asked_ms >= NODE_ANSWER_MS
+            : agent->core.node.known || is_restart_waiting_for_start(agent))
         agent_tell_node(agent);
     if (now_ms - agent->queries.plan_asked_ms >= (hurries ? PLAN_HASTE_MS : PLAN_MS))
         agent_ask_plan(agent);
