@@ -176,10 +176,10 @@ esac
                               stderr=subprocess.STDOUT, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stdout)
         self.agent.says("upgrade v1.6.0: its binary was replaced")
+        self.agent.says("upgrade v1.6.0: the new version is installed")  # until then a node that answers is about to be stopped
         self.runs("v1.6.0")
         self.reach(self.net.height() + 3)
         self.agent.says("upgrade v1.6.0 has succeeded: this validator signs")
-
 
     def test_a_program_that_hangs(self) -> None:
         """A binary that hangs is restarted; one that is busy for hours is not."""
