@@ -80,10 +80,12 @@ static uint64_t fingerprint_started_version(const struct agent *agent)
     return fingerprint_read_version(path) + text_hash(version);
 }
 
+/* A start changes no version, and one that keeps failing is in progress most of the time. */
 void guard_look_at_version(struct agent *agent)
 {
-    if (!agent->runtime || agent->owner.life.stage != LIFE_PROVEN ||
-        agent->node.step != STEP_NONE || agent_is_in_upgrade(agent))
+    bool is_changing = agent->node.step != STEP_NONE && agent->node.step != STEP_START;
+    if (!agent->runtime || agent->owner.life.stage != LIFE_PROVEN || is_changing ||
+        agent_is_in_upgrade(agent))
         return;
     uint64_t content = fingerprint_started_version(agent);
     if (content == 0 || content == agent->owner.life.seen.content)

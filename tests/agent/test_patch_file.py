@@ -29,6 +29,23 @@ class Patch(unittest.TestCase):
         self.assertEqual(world.run(0, "stagger rollback --wait").returncode, 0)
         poll(lambda: world.status()["runtime"]["installed"] == "genesis", "the previous version is back", PATIENCE_S, 0.3)
 
+    def test_a_broken_file_from_a_maintenance_is_rolled_back(self) -> None:
+        """The node is the agent's only source of blocks, so nothing but its failing start shows that the rollback needs no turn."""
+        world = self.enterContext(World("cosmos"))
+        net = world.devnet("cosmos", 7)
+        world.ready(0, {**world.in_its_hands(0), "chain.others": None})
+        binary, copy = world.program_of(0), net.home_of(0) / "cosmovisor/.stagger-backups/running/folder/bin/node"
+        good = binary.read_bytes()
+        poll(copy.exists, "the agent has a copy of the running version", PATIENCE_S, 0.3)
+
+        self.assertEqual(world.run(0, "stagger pause --reason patch --force --wait").returncode, 0)
+        net.hand("program", str(binary), "--software", "v0.4.14-no-start")
+        self.assertEqual(world.run(0, "stagger unpause").returncode, 0)
+        poll(lambda: (runtime := world.status()["runtime"])["by_hand"] and runtime["attempts"] > 1, "its start has failed twice", PATIENCE_S, 0.3)
+        self.assertIn("`stagger rollback` brings back", world.run(0, "stagger status").stdout)
+        self.assertEqual(world.run(0, "stagger rollback --wait").returncode, 0)
+        self.assertEqual(binary.read_bytes(), good)
+
     def test_a_dry_run_is_the_request(self) -> None:
         world = self.enterContext(World("cosmos"))
         net = world.devnet("cosmos", 7)
