@@ -262,7 +262,7 @@ static json_t *install_without_turn(struct agent *agent, const struct agent_requ
     return json_pack("{s:b, s:s}", "ok", 1, "note", note);
 }
 
-/* The turn installs it, unless something stands against that by now. The predecessor of a version on trial returns with its data: at
+/* The turn installs it, unless something now prevents that. The predecessor of a version on trial returns with its data: at
  * once while the turn lasts, afterwards in one of its own. */
 static json_t *aim_reboot(struct agent *agent, const struct agent_request *request)
 {

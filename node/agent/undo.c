@@ -105,9 +105,8 @@ bool agent_undoes_own_turn(const struct agent *agent, const struct agent_request
            is_previous_version(agent, request->target);
 }
 
-/* A script might cancel
- * whatever is left when it ends, so a version that signs stays unless the request asks for the
- * rollback. */
+/* A script might cancel whatever is left when it ends, so a version that signs stays unless the
+ * request asks for the rollback. */
 bool agent_cancels_version(const struct agent *agent, const struct agent_request *request)
 {
     if (request->question != ASK_CANCEL || !guard_has_previous_version(agent))
@@ -118,8 +117,7 @@ bool agent_cancels_version(const struct agent *agent, const struct agent_request
            (request->restore || (guard_can_roll_back(agent) && !status_is_version_working(agent)));
 }
 
-/* Its
- * expected downtime is shortened if a turn of that length would be refused. */
+/* The expected downtime is shortened if a turn of that length would be refused. */
 struct agent_request agent_make_return(const struct agent *agent,
                                        const struct agent_request *cancel)
 {

@@ -86,7 +86,7 @@ struct previous_version {
     const json_t *entry; /* of that plan, or NULL */
 };
 
-/* Finds the version before the list's last upgrade. An entry has the plan by which the chain ran before
+/* Finds the version that the list's last upgrade has replaced. An entry has the plan by which the chain ran before
  * it, so this passes over plans that have installed no binary here. */
 static struct previous_version find_previous_version(const json_t *list,
                                                      const struct settings *settings)
