@@ -20,6 +20,7 @@ add_library(stagger_coord STATIC
     member.c
     open.c
     owner.c
+    placing.c
     preview.c
     reopen.c
     request.c

@@ -229,12 +229,24 @@ static json_t *answer_without_turn(struct agent *agent, const struct agent_reque
     return late ? late : answer_if_covered(agent, request);
 }
 
+/* Returns the refusal that install_without_turn() would give because it cannot save the request, or NULL. */
+static json_t *foresee_full_disk(const struct agent *agent, const struct agent_request *request)
+{
+    struct fault fault;
+    return target_is_for_upgrade(agent, request->target, request->force) &&
+                   !guard_check_room_for_upgrade(agent, &fault)
+               ? json_refusal(COMMAND_FAILED, "store", "%s", fault.text)
+               : NULL;
+}
+
 json_t *agent_judge_checked_reboot(struct agent *agent, const struct agent_request *request)
 {
     const char *target = request->target;
     json_t *early = refuse_unfit_target(agent, request);
-    if (early || target_needs_no_turn(agent, target, request->force))
+    if (early)
         return early;
+    if (target_needs_no_turn(agent, target, request->force))
+        return request->dry_run ? foresee_full_disk(agent, request) : NULL;
     early = answer_without_turn(agent, request);
     if (early || !request->dry_run || !agent_undoes_own_turn(agent, request))
         return early; /* aim_reboot() has the core answer the real request */
@@ -252,7 +264,7 @@ static json_t *install_without_turn(struct agent *agent, const struct agent_requ
     if (request->force && target_overrules(agent, request->target, true))
         note =
             "it is installed now, without a turn; if the node halts for the upgrade again, that is repeated. An earlier version does not halt at a height that was only announced";
-    else if (target_is_awaited(agent) || target_overrules(agent, request->target, false))
+    else if (target_is_for_upgrade(agent, request->target, false))
         note =
             "the upgrade waits for this: it is installed now, without a turn; `stagger upgrade status` shows how it goes";
     if (!target_install(agent, request->target, request->force, &fault))

@@ -31,8 +31,7 @@ int64_t agent_expected_ms(const struct agent *agent, const struct agent_request 
 bool agent_needs_no_chain(const struct agent *agent, const struct agent_request *request)
 {
     return request->question == ASK_REBOOT && *request->target &&
-           (agent->node.halted || target_is_awaited(agent) ||
-            target_overrules(agent, request->target, request->force));
+           (agent->node.halted || target_is_for_upgrade(agent, request->target, request->force));
 }
 
 bool agent_rescues_node(const struct agent *agent, const struct agent_request *request)

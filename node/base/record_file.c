@@ -1,8 +1,17 @@
 /* Reads and writes the parts of owner.json (record_file.h). */
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* O_TMPFILE */
+#endif
+
 #include "node/base/record_file.h"
 
+#include <errno.h>
+#include <fcntl.h>
+
+#include "node/base/disk.h"
 #include "node/base/file.h"
 #include "node/base/json_value.h"
+#include "node/base/rights.h"
 
 #define VERSION 1
 #define SIZE_LIMIT 32768
@@ -89,4 +98,17 @@ bool record_save_part(const char *dir, enum record_part part, json_t *value, str
     if (!json_save(dir, RECORD_FILE, file, fault))
         return fault_within(fault, RECORD_FILE);
     return remove_earlier_file(dir, part, fault);
+}
+
+bool record_has_room(const char *dir)
+{
+    RIGHTS_OF_AGENT(dir);
+    struct stat record = {.st_size = 1};
+    int OPENED folder = disk_folder(dir, NULL);
+    int OPENED file = openat(folder, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, S_IRUSR | S_IWUSR);
+    int error = errno;
+    (void)fstatat(folder, RECORD_FILE, &record, AT_SYMLINK_NOFOLLOW);
+    if (file >= 0)
+        error = posix_fallocate(file, 0, record.st_size);
+    return error != ENOSPC && error != EDQUOT;
 }

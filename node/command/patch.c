@@ -11,8 +11,10 @@
 
 #define GO 'y'
 #define UNDO 'n'
+#define SETTLED 's'
 
 static pid_t placer;                      /* the child of patch_stage(); 0: there is none */
+static enum placing_step placer_step;     /* in which it is, as far as the command knows */
 static int to_child = -1, to_parent = -1; /* the ends of the socket between the two */
 
 /* Forks a child that does the work and exits with its status. Returns its pid, or -1 with errno. */
@@ -38,11 +40,13 @@ static pid_t start_child(struct command_call *call, int (*work)(struct command_c
     _exit(status);
 }
 
-static int wait_for_child(pid_t child)
+/* Returns the child's exit status. `killed_by` receives the signal that has ended it, or 0. */
+static int wait_for_child(pid_t child, int *killed_by)
 {
-    int status;
-    return waitpid(child, &status, 0) == child && WIFEXITED(status) ? WEXITSTATUS(status)
-                                                                    : COMMAND_FAILED;
+    int status = 0;
+    bool has_ended = waitpid(child, &status, 0) == child;
+    *killed_by = has_ended && WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+    return has_ended && WIFEXITED(status) ? WEXITSTATUS(status) : COMMAND_FAILED;
 }
 
 static int refuse_without_child(struct command_call *call)
@@ -52,8 +56,9 @@ static int refuse_without_child(struct command_call *call)
 
 int patch_run_in_child(struct command_call *call, int (*work)(struct command_call *call))
 {
+    int killed_by;
     pid_t child = start_child(call, work, NULL);
-    return child < 0 ? refuse_without_child(call) : wait_for_child(child);
+    return child < 0 ? refuse_without_child(call) : wait_for_child(child, &killed_by);
 }
 
 /* --- the command's side --- */
@@ -70,16 +75,43 @@ static char exchange_byte(int socket, char byte)
     return size == 1 ? byte : 0;
 }
 
-/* Sends an order, unless it is 0, and waits until the child needs the next one or has ended. Returns
- * the exit status. */
-static int advance_child(char order)
+static void end_as_killed(int signal_number)
 {
-    if (placer == 0 || exchange_byte(to_child, order))
+    fputs("stagger: the process that places the file was killed, so the file can be in place: type "
+          "the command again\n",
+          stderr);
+    (void)signal(signal_number, SIG_DFL);
+    (void)raise(signal_number);
+}
+
+/* Waits until the child has finished its step, and needs an answer or has ended. Returns the exit status. */
+static int await_child(char order)
+{
+    int killed_by;
+    char report = exchange_byte(to_child, order);
+    if (report == GO) {
+        placer_step = placing_choose_next(placer_step, PLACING_YES);
         return COMMAND_DONE;
+    }
     close(to_child);
-    int status = wait_for_child(placer);
+    int status = wait_for_child(placer, &killed_by);
     placer = 0;
+    if (report == SETTLED)
+        return COMMAND_DONE;
+    if (killed_by != 0 && !placing_can_fail_at(placer_step))
+        end_as_killed(killed_by);
     return status;
+}
+
+/* Gives the child the answer for which it waits. Returns the exit status. */
+static int answer_child(bool is_yes)
+{
+    if (placer == 0)
+        return COMMAND_DONE;
+    enum placing_step next = placing_choose_next(placer_step, is_yes ? PLACING_YES : PLACING_NO);
+    if (!placing_has_ended(next))
+        placer_step = next;
+    return await_child(is_yes ? GO : UNDO);
 }
 
 int patch_stage(struct command_call *call, int (*work)(struct command_call *call))
@@ -94,36 +126,52 @@ int patch_stage(struct command_call *call, int (*work)(struct command_call *call
         return refuse_without_child(call);
     }
     placer = child;
+    placer_step = PLACING_TRY;
     to_child = ends[0];
-    return advance_child(0);
+    return await_child(0);
 }
 
 int patch_place(void)
 {
-    return advance_child(GO);
+    return answer_child(true);
 }
 
 int patch_settle(bool keeps)
 {
-    return advance_child(keeps ? GO : UNDO);
+    return answer_child(keeps);
 }
 
 /* --- the child's side --- */
 
-/* From here the child outlives the command and Ctrl-C, so that it leaves no draft. */
-bool patch_await_placing(void)
+static enum placing_answer await_answer(void)
 {
-    if (to_parent < 0)
-        return true;
-    (void)prctl(PR_SET_PDEATHSIG, 0);
-    (void)signal(SIGINT, SIG_IGN);
-    (void)signal(SIGPIPE, SIG_IGN);
-    return exchange_byte(to_parent, GO) == GO;
+    char answer = to_parent < 0 ? GO : exchange_byte(to_parent, GO);
+    if (answer == 0)
+        return PLACING_NO_ANSWER;
+    return answer == GO ? PLACING_YES : PLACING_NO;
 }
 
-bool patch_await_acceptance(void)
+/* From here the child outlives the command and Ctrl-C, so that it leaves no draft. */
+enum placing_answer patch_await_placing(void)
 {
-    return to_parent < 0 || exchange_byte(to_parent, GO) != UNDO;
+    if (to_parent >= 0) {
+        (void)prctl(PR_SET_PDEATHSIG, 0);
+        (void)signal(SIGINT, SIG_IGN);
+        (void)signal(SIGPIPE, SIG_IGN);
+    }
+    return await_answer();
+}
+
+enum placing_answer patch_await_acceptance(void)
+{
+    return await_answer();
+}
+
+void patch_report_settled(void)
+{
+    (void)fflush(NULL);
+    if (to_parent >= 0)
+        (void)!send(to_parent, &(char){SETTLED}, 1, MSG_NOSIGNAL);
 }
 
 /* --- `stagger reboot --file` --- */

@@ -7,12 +7,16 @@
  *     asks whether it would be refused
  *     patch_place() ---------------------> renames it, and waits in patch_await_acceptance()
  *     sends the request
- *     patch_settle() --------------------> leaves it there, or takes it back
+ *     patch_settle() --------------------> leaves it there or takes it back, and says so by patch_report_settled()
+ *
+ * The two are one command (coord/placing.h). If the child is killed from its rename until that report, the
+ * command ends by the same signal, since it cannot say that nothing has changed.
  *
  * A process has one such child at most. */
 #ifndef STAGGER_NODE_COMMAND_PATCH_H
 #define STAGGER_NODE_COMMAND_PATCH_H
 
+#include "coord/placing.h"
 #include "node/command/commands.h"
 
 struct patch_file {
@@ -39,14 +43,16 @@ int patch_stage(struct command_call *call, int (*work)(struct command_call *call
 int patch_place(void);
 
 /* Has the child keep what it has placed, or undo all, and waits for its end. Returns its exit status,
- * or COMMAND_DONE if it has ended before. */
+ * or COMMAND_DONE if it has ended before, or has reported that the file is settled. */
 int patch_settle(bool keeps);
 
-/* Both return whether the work is to continue; at once, if this process is no such child. If the command
- * has died, a file that is not placed is dropped. One that is placed stays, as its request might have
- * been accepted. */
-bool patch_await_placing(void);
-bool patch_await_acceptance(void);
+/* Both return whether the command wants the work to continue, and no answer if it has died. They say yes
+ * at once if this process is no such child. */
+enum placing_answer patch_await_placing(void);
+enum placing_answer patch_await_acceptance(void);
+
+/* Tells the command that the file is where it stays, so that only tidying up is left. */
+void patch_report_settled(void);
 
 /* Checks that the value of --file is a URL or can be read. */
 MUST_CHECK bool patch_check_file(const char *file, struct fault *fault);

@@ -45,9 +45,10 @@ static bool await_agreement(struct command_call *call, const char *folder)
     if (!*wanted.id && !pull_image(call, folder))
         return false;
     const struct unchanged_image earlier = unchanged_ask_engine(call->settings, args->tag);
-    if (!patch_await_placing() || (*earlier.id && !tag_image(call, args->from, folder)))
+    if (patch_await_placing() != PLACING_YES ||
+        (*earlier.id && !tag_image(call, args->from, folder)))
         return false;
-    if (patch_await_acceptance())
+    if (placing_choose_next(PLACING_REQUEST, patch_await_acceptance()) == PLACING_KEPT)
         return true;
     if (*earlier.id)
         (void)tag_image(call, earlier.id, folder);

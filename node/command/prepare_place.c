@@ -64,32 +64,82 @@ static int report_kept_binary(struct command_call *call)
     return COMMAND_DONE;
 }
 
+/* --- the steps of coord/placing.h --- */
+
+struct placing {
+    struct command_call *call;
+    struct fetch_draft *draft;
+    struct prepare_try result;
+    int status; /* of the command, if the latest step is its last */
+};
+
+static enum placing_answer fail_step(struct placing *placing, int status)
+{
+    placing->status = status;
+    return PLACING_NO;
+}
+
+static enum placing_answer try_draft(struct placing *placing)
+{
+    return try_binary(placing->call, placing->draft->binary, true, &placing->result)
+               ? PLACING_YES
+               : fail_step(placing, COMMAND_FAILED);
+}
+
+static enum placing_answer ask_command(struct placing *placing)
+{
+    enum placing_answer answer = patch_await_placing();
+    placing->status = answer == PLACING_YES ? COMMAND_DONE : COMMAND_REFUSED;
+    return answer;
+}
+
+static enum placing_answer rename_draft(struct placing *placing)
+{
+    if (!fetch_place_draft(placing->draft, &placing->call->fault))
+        return fail_step(placing, COMMAND_FAILED);
+    if (placing->draft->way == FETCH_NOT_PLACED)
+        return fail_step(placing, report_kept_binary(placing->call));
+    if (placing->draft->replaces_current)
+        puts(
+            "warning: this has replaced the binary of the current version. A node that has failed gets it at its next start. "
+            "For a node that works, run `stagger reboot`: that installs it in a turn, with a trial, and a crash would start it without one");
+    print_binary(placing->call, &placing->result);
+    return PLACING_YES;
+}
+
+static enum placing_answer await_request(struct placing *placing)
+{
+    (void)placing;
+    return patch_await_acceptance();
+}
+
+static enum placing_answer take_draft_back(struct placing *placing)
+{
+    struct fault why;
+    if (!fetch_take_back(placing->draft, &why))
+        return fail_step(placing, command_fail(placing->call, COMMAND_FAILED,
+                                               "the new file stays in place: %s", why.text));
+    print_line(stdout, "the new file is taken back, so %s is as it was",
+               placing->draft->fetch->name);
+    return PLACING_YES;
+}
+
 /* Tries the draft and places it, and takes it back if the request that it belongs to is refused. Returns
  * the exit status. */
 static int place_draft(struct command_call *call, struct fetch_draft *draft)
 {
-    const struct fetch *fetch = draft->fetch;
-    struct prepare_try result;
-    if (!try_binary(call, draft->binary, true, &result))
-        return COMMAND_FAILED;
-    if (!patch_await_placing())
-        return COMMAND_REFUSED;
-    if (!fetch_place_draft(draft, &call->fault))
-        return COMMAND_FAILED;
-    if (draft->way == FETCH_NOT_PLACED)
-        return report_kept_binary(call);
-    if (draft->replaces_current)
-        puts(
-            "warning: this has replaced the binary of the current version. A node that has failed gets it at its next start. "
-            "For a node that works, run `stagger reboot`: that installs it in a turn, with a trial, and a crash would start it without one");
-    print_binary(call, &result);
-    if (patch_await_acceptance())
-        return COMMAND_DONE;
-    struct fault why;
-    if (!fetch_take_back(draft, &why))
-        return command_fail(call, COMMAND_FAILED, "the new file stays in place: %s", why.text);
-    print_line(stdout, "the new file is taken back, so %s is as it was", fetch->name);
-    return COMMAND_DONE;
+    static enum placing_answer (*const steps[])(struct placing *
+                                                placing) = {[PLACING_TRY] = try_draft,
+                                                            [PLACING_ASK] = ask_command,
+                                                            [PLACING_RENAME] = rename_draft,
+                                                            [PLACING_REQUEST] = await_request,
+                                                            [PLACING_TAKE_BACK] = take_draft_back};
+    struct placing placing = {.call = call, .draft = draft, .status = COMMAND_DONE};
+    for (enum placing_step step = PLACING_TRY; !placing_has_ended(step);)
+        step = placing_choose_next(step, steps[step](&placing));
+    if (placing.status == COMMAND_DONE)
+        patch_report_settled();
+    return placing.status;
 }
 
 int prepare_place_binary(struct command_call *call)

@@ -228,10 +228,15 @@ const char *guard_find_ignored_install(struct agent *agent, const char *version)
 
 /* --- trial_file.c --- */
 
+#define GUARD_CANNOT_NOTE_UPGRADE                                                                  \
+    "the upgrade's progress cannot be noted, as owner.json cannot be written: make room in agent.dir"
+
 /* Loads the record of the version's trial from owner.json. */
 void guard_load_trial(struct agent *agent);
 /* Writes the record of the version's trial to owner.json. */
 void guard_save_trial(struct agent *agent);
+/* Checks, for a dry run, that a full disk would not keep an upgrade's event from being saved. */
+MUST_CHECK bool guard_check_room_for_upgrade(const struct agent *agent, struct fault *fault);
 
 /* Records whether the operator has moved on from the last failed turn, by `cancel` or a maintenance. */
 void guard_set_failure_past(struct agent *agent, bool is_past);

@@ -278,5 +278,5 @@ bool guard_note_upgrade(struct agent *agent, enum life_event event,
     if (!fault || event == LIFE_NO_EVENT || !agent->guard.trial.is_unsaved)
         return true;
     agent->owner.life = before;
-    return fault_set(fault, "the upgrade's progress cannot be noted: owner.json cannot be written");
+    return fault_set(fault, GUARD_CANNOT_NOTE_UPGRADE);
 }

@@ -211,6 +211,13 @@ void guard_save_trial(struct agent *agent)
     trial->saved_ms = zclock_mono();
 }
 
+/* An upgrade ends a trial, which frees the reserve. */
+bool guard_check_room_for_upgrade(const struct agent *agent, struct fault *fault)
+{
+    return life_is_changing(&agent->owner.life) || record_has_room(agent_dir(agent)) ||
+           fault_set(fault, GUARD_CANNOT_NOTE_UPGRADE);
+}
+
 void guard_set_failure_past(struct agent *agent, bool is_past)
 {
     struct trial_record *record = &agent->guard.trial.record;

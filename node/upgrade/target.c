@@ -106,7 +106,7 @@ bool target_is_early(const struct agent *agent, const char *target, bool is_forc
                      size_t size)
 {
     const struct chain_facts *facts = agent_facts(agent);
-    if (target_is_awaited(agent) || target_overrules(agent, target, is_forced))
+    if (target_is_for_upgrade(agent, target, is_forced))
         return false;
     if (is_binary_blocked(agent, target, text, size) ||
         is_reserved_for_agreed_height(agent, target, text, size))
@@ -228,17 +228,22 @@ static uint64_t find_halt_for(const struct agent *agent, const char *target,
     return signed_to > shown ? signed_to : shown;
 }
 
+bool target_is_for_upgrade(const struct agent *agent, const char *target, bool is_forced)
+{
+    return target_is_awaited(agent) || target_overrules(agent, target, is_forced);
+}
+
 bool target_needs_no_turn(const struct agent *agent, const char *target, bool is_forced)
 {
     struct cosmovisor tree;
-    return *target && (target_is_awaited(agent) || target_overrules(agent, target, is_forced) ||
+    return *target && (target_is_for_upgrade(agent, target, is_forced) ||
                        find_halt_for(agent, target, &tree) > 0);
 }
 
 bool target_install(struct agent *agent, const char *target, bool is_forced, struct fault *fault)
 {
     struct cosmovisor tree;
-    if (target_is_awaited(agent) || target_overrules(agent, target, is_forced))
+    if (target_is_for_upgrade(agent, target, is_forced))
         return at_height_name_version(agent, target, fault);
     struct height_plan plan = {.height = find_halt_for(agent, target, &tree)};
     snprintf(plan.name, sizeof plan.name, "%s", target);

@@ -28,6 +28,8 @@ bool target_is_awaited(const struct agent *agent);
 bool target_has_upgrade_failed(const struct agent *agent);
 /* Returns whether the request then puts an earlier version in the upgrade's place (`can-overrule`), or takes that back. */
 bool target_overrules(const struct agent *agent, const char *target, bool is_forced);
+/* Returns whether either holds: the request names the version of an upgrade that awaits one, or overrules it. */
+bool target_is_for_upgrade(const struct agent *agent, const char *target, bool is_forced);
 
 /* Returns whether `target` is the version of a plan that the nodes install in turns. */
 bool target_is_rolling(const struct agent *agent, const char *target);
