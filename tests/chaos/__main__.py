@@ -34,6 +34,7 @@ from .series import Series, make_calm_series, make_seed_series, make_single_seri
 from .shrink import shrink
 from .story import Story
 from .summary import Summary
+from .updates import make_update_series
 
 SKIP = 77
 ALL_SEEDS = "1-3413,3431-3433,3501-3620,3701-3764,10001-10300,100001-100024"
@@ -69,8 +70,10 @@ def parse_options() -> argparse.Namespace:
                          help="calm stories, each with a kill of the agent at one moment; such as 'patch-*' or 'plan-docker:start:node:1'")
     stories.add_argument("--as-released", nargs="?", const="*", metavar="PATTERN",
                          help=f"calm stories on drawn hosts, compared with the last release, {LAST_RELEASE}; such as 'patch-*' or 'plan-docker@3'")
-    stories.add_argument("--all", action="store_true", help=f"the seeds {ALL_SEEDS}, --kills and --as-released")
-    parser.add_argument("--sample", type=int, metavar="N", help="play only so many stories of --kills or --as-released, always the same")
+    stories.add_argument("--updates", nargs="?", const="*", metavar="PATTERN",
+                         help="calm stories in which this program takes over from the last release; such as 'fork-*' or 'patch-docker:a-trial'")
+    stories.add_argument("--all", action="store_true", help=f"the seeds {ALL_SEEDS}, --kills, --as-released and --updates")
+    parser.add_argument("--sample", type=int, metavar="N", help="play only so many stories of --kills, --as-released or --updates, always the same")
     parser.add_argument("--resume", action="store_true", help="remember each result, and skip the stories that are remembered for this program and harness")
     parser.add_argument("--build", type=Path, default=DEFAULT_BUILD, help="a built tree; default build/dev")
     program = parser.add_mutually_exclusive_group()
@@ -89,8 +92,8 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--logs", type=Path, metavar="DIR", help="write the log of each failing story into this folder")
     parser.add_argument("--keep", type=Path, metavar="DIR", help="copy the host's files into this folder when the story ends")
     options = parser.parse_args()
-    if options.sample is not None and not (options.sample > 0 and (options.kills or options.as_released)):
-        parser.error("--sample takes a number above 0, and needs --kills or --as-released")
+    if options.sample is not None and not (options.sample > 0 and (options.kills or options.as_released or options.updates)):
+        parser.error("--sample takes a number above 0, and needs --kills, --as-released or --updates")
     if options.twice and not (options.seeds or options.story):
         parser.error("--twice needs --seeds or --story")
     if options.jobs < 1:
@@ -138,7 +141,7 @@ class Printer:
             name = min(names, key=lambda name: len(self.find_story(name).steps))
             print(f"\n{key[0]}: {key[1]}{' (expected)' * listed}\n    in {len(names)} of the stories: {', '.join(names[:12])}\n"
                   f"    {self.format_repeat(name, key[0])}", flush=True)
-            if shrinks and key[0] in INVARIANTS:
+            if shrinks and key[0] in INVARIANTS and self.series[name].option != "--updates":  # the runner has only one program
                 story = shrink(runner, self.find_story(name), key)
                 print("    shrunk to:", *story.describe().splitlines(), sep="\n        ")
                 print(f"    {self.format_command('--story', story.to_json())}", flush=True)
@@ -159,11 +162,14 @@ def list_series(options: argparse.Namespace, runner: Runner) -> list[Series]:
         return runner.replace_program(build_released(options.build.resolve(), LAST_RELEASE))
 
     if options.all:
-        return [make_seed_series(runner, parse_seeds(ALL_SEEDS)), make_kill_series(runner), make_release_series(runner, build_release())]
+        return [make_seed_series(runner, parse_seeds(ALL_SEEDS)), make_kill_series(runner), make_release_series(runner, build_release()),
+                make_update_series(runner, build_release())]
     if options.kills is not None:
         return [make_kill_series(runner, options.kills, options.sample)]
     if options.as_released is not None:
         return [make_release_series(runner, build_release(), options.as_released, options.sample)]
+    if options.updates is not None:
+        return [make_update_series(runner, build_release(), options.updates, options.sample)]
     if options.calm is not None:
         return [make_calm_series(runner, options.calm)]
     series = make_seed_series(runner, options.seeds) if options.seeds else make_single_series(runner, Story(**json.loads(options.story)))

@@ -176,6 +176,10 @@ async def kill_agent(host: Host) -> None:
     host.agent.send(signal.SIGKILL)
 
 
+async def update_program(host: Host) -> None:
+    host.agent.update()
+
+
 async def kill_node(host: Host) -> None:
     for node in host.nodes.list_running():
         host.recorder.note(Event.NODE_KILLED)
@@ -392,6 +396,7 @@ STEPS = {
     "insist on a version": StepKind(insist_on_version, 0, draws_version=True),
     "insist on a maintenance": StepKind(insist_on_maintenance, 0, {"seconds": (20,)}),
     "kill the agent at": StepKind(kill_agent_at, 0, {"moment": ("",)}),
+    "update stagger": StepKind(update_program, 0),
     "skip an upgrade": StepKind(skip_upgrade, 0, {"behaviour": ("exits early", "exits early", "hangs", "spins"), "converts_data": SELDOM,
                                                   "way": ("by hand", "with stagger"), "seconds": (10, 120)}, chains=("dcl", "cosmos")),
     "roll back": StepKind(roll_back, 0, {"options": ("--expected 1m", "--expected 1m --restore")}),

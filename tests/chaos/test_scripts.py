@@ -10,7 +10,7 @@ MENDED = ("35,81,1225,2501,2528,2529,2607,2626,2642,2648,2666,2867,3161,770140,7
           "1000085,1000128,1000133,1000178,1000249,1000310,1000341,1000379,1000560,41060,41084,41088,41138,"
           "1000787,1000788,1000969,1001051,1001075,1001285,1001305,1001393,41178,41221,41252,41276,41280,41318,41319,41347,41400,41446,"
           "1001422,1001683,1001955,41601,1003110,1003124,1003189,"
-          "10093,10145,1004071,1004189,1004191,1004300,1004369,42100,3431-3433")
+          "10093,10145,1004071,1004189,1004191,1004300,1004369,42100,3431-3433,1911077,1911084")
 
 SCRIPTS = {
     "chaos_few": "tests.chaos --build {build} --seeds 20,30,39,58,239,632 --no-shrink",
@@ -23,6 +23,7 @@ SCRIPTS = {
     "chaos_calm": "tests.chaos --build {build} --calm",
     "chaos_kills": "tests.chaos --build {build} --kills patch-docker*,return-command*,plan-process*,agreed-systemd* --sample 12 --no-shrink",
     "chaos_as_released": "tests.chaos --build {build} --as-released patch-*,return-*,plan-* --sample 6 --no-shrink",
+    "chaos_updates": "tests.chaos --build {build} --updates * --sample 3 --no-shrink",
     "chaos_mishaps": "tests.chaos --build {build} --seeds 3504,3511,3518,3532,3534,3591 --no-shrink",
     "chaos_signer": "tests.chaos --build {build} --seeds 3712,3713,3718,3723,3726 --no-shrink",
     "chaos_released": "tests.chaos --build {build} --released --seeds 1-100 --expect 7 --no-shrink",

@@ -12,12 +12,14 @@ from typing import Any
 from ..history import Actor, Event, Period, Status
 from ..machine.clock import now
 from ..machine.processes import Output, Process, Processes, show_control_group
+from ..machine.sandbox import bind
 from ..recorder import Recorder
 from .disks import AGENT_DIR
 from .node import pulse
 from .supervisor import Service
 
 STAGGER = "/usr/local/bin/stagger"
+NEXT_STAGGER = "/opt/chaos/next-stagger"  # only in a story that updates it
 CONFIG = Path("/etc/stagger/agent.conf")
 DROP_INS = Path("/etc/systemd/system/stagger.service.d")
 RESTART_S = 2
@@ -83,6 +85,12 @@ class Agent:
     def send(self, number: int) -> None:
         if self.service.process:
             self.service.process.send(number)
+
+    def update(self) -> None:
+        """Replaces the program, and kills the agent wherever it is. Its unit starts the new one."""
+        bind(Path(NEXT_STAGGER), Path(STAGGER))
+        self.recorder.log("story", "stagger is updated")
+        self.send(signal.SIGKILL)
 
     async def read_status(self, patience_s: float) -> dict[str, Any] | None:
         """Asks on the agent's socket, which costs a fraction of starting `stagger status --json` and gives the same object."""

@@ -10,7 +10,7 @@ from ..host.driver_docker import make_id
 from ..host.host import wait_until
 from ..machine.clock import EPOCH_S, now
 from ..network import BASE_PORT, BLOCK_S, DEVNET, FOLDER, format_url
-from ..steps import STEPS, StepKind, crash_host, kill_at_work
+from ..steps import STEPS, StepKind, crash_host, kill_at_work, update_program
 from ..votes import SCHEDULING_S
 from .cluster import Cluster
 from .history import FIRST_SOFTWARE, HALTING_KINDS, Upgrade
@@ -163,6 +163,12 @@ async def crash_all_hosts(host: NetworkHost, seconds: float) -> None:
     await host.cluster.run_on_all(lambda one: crash_host(one, seconds + 3 * one.number))
 
 
+async def update_two_hosts(host: NetworkHost) -> None:
+    hosts = host.cluster.hosts
+    host.agent.update()
+    await host.cluster.start_on(other := hosts[hosts.index(host) - 1], update_program(other))
+
+
 async def reset_node(host: NetworkHost, stops_agent: bool) -> None:
     """Both commands empty the signing state, and `unsafe-reset-all` the data too."""
     async with host.hands:
@@ -213,6 +219,7 @@ NETWORK_STEPS = STEPS | {
     "halt the chain": StepKind(cut_other_links, 0, {"seconds": (45, 200)}),
     "cut the link": StepKind(cut_link, 0, {"seconds": (20, 90, 240)}),
     "crash all hosts": StepKind(crash_all_hosts, 0, {"seconds": (20, 90)}),
+    "update stagger": StepKind(update_two_hosts, 0),
     "reset the node": StepKind(reset_node, 0, {"stops_agent": (True, False)}),
     "let a spare sign": StepKind(let_spare_sign, 0, {"seconds": (240, 130)}),
 }
