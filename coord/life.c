@@ -135,11 +135,10 @@ static enum life_event judge_install(const struct life *life, const struct life_
     return LIFE_INSTALL;
 }
 
-/* Returns whether a person has installed a further version since the rollback began. That might be of a later era, of which the
- * agent has seen nothing. */
+/* Returns whether a person has installed a version that is none of those of the change. */
 static bool was_replaced_by_hand(const struct life *life, const struct life_sight *sight)
 {
-    if (life->stage != LIFE_RETURNING || !life->has_started || !*sight->installed)
+    if (!life->has_started || !*sight->installed)
         return false;
     size_t length = strlen(sight->target);
     bool is_requested =
@@ -152,14 +151,25 @@ static bool was_replaced_by_hand(const struct life *life, const struct life_sigh
  * operator has asked for is carried out. So is one that only undoes a failed installation, for a version that the agent can name. */
 static enum life_event judge_rollback(const struct life *life, const struct life_sight *sight)
 {
-    if (was_replaced_by_hand(life, sight))
-        return LIFE_REPLACED_BY_HAND;
+    if (life->stage == LIFE_RETURNING && was_replaced_by_hand(life, sight))
+        return LIFE_REPLACED_BY_HAND; /* it might be of a later era, of which the agent has seen nothing */
     bool is_automatic =
         life->stage == LIFE_ON_TRIAL && sight->has_turn_failed && !life->wants_return;
     bool might_cross = is_automatic && (life->has_started || !*sight->previous) &&
                        (sight->was_upgrade_due || sight->has_reached_upgrade);
     bool is_final = life->has_switched || life->stage == LIFE_FINAL;
     return is_final || might_cross ? LIFE_GIVE_UP_TOO_LATE : LIFE_GIVE_UP;
+}
+
+/* A version on trial that a person has replaced, as in a maintenance, ends its trial. At an upgrade's height the trial stays, since it
+ * bars a rollback. */
+static enum life_event judge_start(const struct life *life, const struct life_sight *sight)
+{
+    bool has_changed = life->stage == LIFE_ON_TRIAL && *life->version && *life->seen.name &&
+                       strcmp(life->seen.name, sight->installed) != 0;
+    return has_changed && !sight->has_reached_upgrade && was_replaced_by_hand(life, sight)
+               ? LIFE_REPLACED_BY_HAND
+               : LIFE_START;
 }
 
 enum life_event life_judge_request(const struct life *life, const struct life_sight *sight,
@@ -170,7 +180,7 @@ enum life_event life_judge_request(const struct life *life, const struct life_si
         return judge_stop(life, sight);
     if (asked == STEP_REINIT)
         return judge_install(life, sight);
-    return asked == STEP_RESTORE ? judge_rollback(life, sight) : LIFE_START;
+    return asked == STEP_RESTORE ? judge_rollback(life, sight) : judge_start(life, sight);
 }
 
 enum life_event life_judge_success(const struct life *life, const struct life_sight *sight,
@@ -217,6 +227,9 @@ static enum life_undo judge_way_back(const struct life *life, const struct life_
     if (life_returns_in_place(life))
         return way->is_by_hand && wish->has_files && !wish->wants_data ? UNDO_FILES
                                                                        : UNDO_NOT_IN_PLACE;
+    if (!wish->wants_data && way->content != 0 && wish->content != 0 &&
+        wish->content != way->content)
+        return UNDO_NOT_TO_OTHER_FILES;
     if (!*way->previous && !(wish->wants_data && wish->can_restore))
         return UNDO_NOT_WITHOUT_NAME;
     return wish->wants_data && !wish->has_backup ? UNDO_NOT_WITHOUT_BACKUP : UNDO_PATCH;
@@ -245,7 +258,7 @@ static struct way_back describe_way_back(const struct life *life, const struct l
                                          enum way_back_stage stage)
 {
     const struct way_back *earlier = &life->way_back;
-    struct way_back way = {.stage = stage, .era = sight->era};
+    struct way_back way = {.stage = stage, .content = life->replaced_content, .era = sight->era};
     const char *previous = sight->previous;
     if (!*previous && earlier->era == way.era)
         previous = earlier->stage == WAY_BACK_USED ? earlier->previous : earlier->patch;
@@ -283,6 +296,7 @@ static void keep_own_version(struct life *life, const struct life_sight *sight)
                                       .backup = "",
                                       .era = life->seen.era};
     life->version[0] = '\0';
+    life->replaced_content = life->seen.content;
     life->way_back = describe_way_back(life, &before, WAY_BACK_OPEN);
     life->way_back.is_by_hand = true;
     life->has_switched &= !*sight->installed;
@@ -344,6 +358,10 @@ static void name_version(struct life *life, const struct life_sight *sight)
 {
     if (*sight->target || life->stage != LIFE_ON_TRIAL)
         snprintf(life->version, sizeof life->version, "%s", sight->target);
+    if (!life_keeps_previous(life))
+        life->replaced_content = life->seen.content;
+    if (*life->version)
+        life->seen = (struct life_seen){.content = 0};
 }
 
 /* The operator's commands lead back to the version of a switch only once they have installed a different one. */
@@ -355,8 +373,9 @@ static void note_installed(struct life *life, const struct life_sight *sight)
 
 static void note_start(struct life *life, const struct life_sight *sight)
 {
-    (void)sight;
     life->has_started = true;
+    if (life->stage == LIFE_ON_TRIAL && *life->version)
+        note_seen(life, sight);
 }
 
 /* --- an upgrade at a height --- */
@@ -439,6 +458,7 @@ const struct life_row life_table[] = {
     {ON_TRIAL, LIFE_GIVE_UP, LIFE_RETURNING, STEP_RESTORE, give_up_trial},
     {PROVEN | REQUESTED | RETURNING, LIFE_GIVE_UP, LIFE_RETURNING, STEP_RESTORE, NULL},
     {ANY, LIFE_GIVE_UP_TOO_LATE, STAYS, STEP_START, NULL},
+    {ON_TRIAL, LIFE_REPLACED_BY_HAND, LIFE_PROVEN, STEP_START, keep_own_version},
     {RETURNING, LIFE_REPLACED_BY_HAND, LIFE_PROVEN, STEP_START, close_way_back},
     {PROVEN | FINAL | REQUESTED, LIFE_START, STAYS, STEP_START, NULL},
     {ON_TRIAL, LIFE_START, STAYS, STEP_START, note_start},

@@ -48,11 +48,12 @@ struct way_back {
     char patch[REQUEST_VERSION_MAX];
     char previous[REQUEST_VERSION_MAX]; /* "": only the operator's commands know it */
     char backup[LIFE_BACKUP_MAX];
+    uint64_t content; /* of the previous version, when it last ran; 0: unknown */
     uint64_t era;
     bool is_by_hand; /* a person has installed the patch, outside a turn */
 };
 
-/* The proven version, as it was last seen to run. */
+/* The proven version, as it was last seen to run. Of a version on trial it has the name with which that was last started. */
 struct life_seen {
     char name[REQUEST_VERSION_MAX];
     uint64_t content; /* 0: it has not been seen since the agent has installed it */
@@ -68,6 +69,8 @@ struct life {
     bool has_switched; /* the latest version that the agent knows of was installed at a height */
     struct way_back way_back;
     struct life_seen seen;
+    uint64_t
+        replaced_content; /* that of the proven version, while a turn's version takes its place */
     /* The latest upgrade at a height that the node has needed. */
     struct height_plan upgrade;
     bool is_upgraded;          /* a version is installed for it, or the node has passed it */
@@ -162,7 +165,8 @@ enum life_undo {
     UNDO_NOT_BEFORE_REQUEST, /* a different version waits for its turn */
     UNDO_NOT_TWICE,
     UNDO_NOT_WITHOUT_PATCH,
-    UNDO_NOT_IN_PLACE, /* the patch has replaced the previous version's files */
+    UNDO_NOT_IN_PLACE,       /* the patch has replaced the previous version's files */
+    UNDO_NOT_TO_OTHER_FILES, /* a person has replaced them since */
     UNDO_NOT_WITHOUT_NAME,
     UNDO_NOT_WITHOUT_BACKUP,
 };
@@ -174,7 +178,8 @@ struct life_wish {
     /* These are about the way back. */
     bool is_obsolete; /* an upgrade has replaced its version */
     bool has_backup, can_restore;
-    bool has_files; /* the agent has a copy of the folder, and that differs from it */
+    uint64_t content; /* of the files that have its version's name now; 0: unknown */
+    bool has_files;   /* the agent has a copy of the folder, and that differs from it */
 };
 
 struct life_row {

@@ -71,6 +71,15 @@ static json_t *refuse_rollback(const struct agent *agent, enum life_undo answer,
             COMMAND_REFUSED, "target",
             "the patch has replaced the files of %.100s: `%s` installs the earlier ones", patch,
             get_patch_command(agent));
+    if (answer == UNDO_NOT_TO_OTHER_FILES)
+        return json_refusal(
+            COMMAND_REFUSED, "target",
+            "the files of %.100s are no longer those that have run here: `stagger reboot --to %.100s` "
+            "installs them as they are%s",
+            way->previous, shell_quote_word(way->previous, quoted),
+            can_restore
+                ? "; `stagger rollback --restore` brings back the earlier ones, with their older data"
+                : "");
     if (answer == UNDO_NOT_WITHOUT_NAME)
         return json_refusal(
             COMMAND_REFUSED, "target",
@@ -177,6 +186,7 @@ json_t *undo_resolve_request(const struct agent *agent, struct agent_request *re
         .is_other_queued = *status_compute(agent).target && !guard_is_way_back_queued(agent),
         .is_obsolete =
             *way->previous && target_is_obsolete(agent, way->previous, text, sizeof text),
+        .content = *way->previous ? guard_fingerprint_folder(agent, way->previous) : 0,
         .has_files = runtime_changes_version(agent->runtime, ""),
         .has_backup = has_backup,
         .can_restore = has_backup && (!sight.runs_commands || sight.has_restore_command)};

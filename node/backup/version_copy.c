@@ -172,8 +172,15 @@ bool version_copy_make_for_trial(const struct backup *backup, struct fault *faul
 bool version_copy_make_if_missing(const struct cosmovisor *tree, int draft, struct fault *fault)
 {
     char version[RUNTIME_TARGET_MAX], root[COSMOVISOR_PATH_MAX];
-    if (!cosmovisor_current(tree, version, NULL) || !version_needs_trial_copy(tree, version))
+    if (!cosmovisor_current(tree, version, NULL))
         return true;
+    if (!version_needs_trial_copy(tree, version))
+        return version_copy_find(tree, version, root) ||
+               find_copy(tree, TRIAL_COPY, version, root) ||
+               !cosmovisor_binary(tree, version, root, NULL) ||
+               fault_set(
+                   fault,
+                   "the agent keeps one only of a version that its driver `process` has started");
     snprintf(root, sizeof root, "%s/cosmovisor", tree->home);
     int OPENED above = disk_folder(root, fault);
     int OPENED store = above < 0 ? -1 : tree_open_store(above, fault);

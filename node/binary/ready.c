@@ -14,6 +14,7 @@
 #include "node/base/errand.h"
 #include "node/base/version_env.h"
 #include "node/home/binary_check.h"
+#include "node/binary/fingerprint.h"
 #include "node/binary/plan_info.h"
 #include "proto/base/encoding.h"
 #include "proto/base/shown.h"
@@ -43,7 +44,8 @@ struct ready {
     char version[100];          /* the version that the binary reports */
     uint8_t digest[HASH_SIZE];
     char path[COSMOVISOR_PATH_MAX];
-    struct stat tested_file; /* the file to which the state refers */
+    struct stat tested_file; /* the file to which the state refers, */
+    uint64_t tested_content; /* and its fingerprint, which covers its libraries */
     bool lacks_preupgrade;
     bool is_slow; /* its command `version` has timed out, as on a busy host, and is repeated */
     int64_t repeat_at_ms;
@@ -266,7 +268,7 @@ static bool is_same_file(const struct stat *a, const struct stat *b)
            a->st_mtim.tv_sec == b->st_mtim.tv_sec && a->st_mtim.tv_nsec == b->st_mtim.tv_nsec;
 }
 
-/* Tests the binary once for each state of its file, and again after a timeout. One from a plan that is not confirmed runs
+/* Tests the binary once for each state of its file and libraries, and again after a timeout. One from a plan that is not confirmed runs
  * only in the sandbox. */
 static void test_binary_if_changed(struct ready *ready)
 {
@@ -276,12 +278,14 @@ static void test_binary_if_changed(struct ready *ready)
     char *argv[] = {ready->path, version, NULL};
     if (stat(ready->path, &now) != 0)
         return;
-    bool is_repeated = is_same_file(&now, &ready->tested_file);
+    uint64_t content = fingerprint_read_version(ready->path);
+    bool is_repeated = is_same_file(&now, &ready->tested_file) && content == ready->tested_content;
     if (is_repeated && (!ready->is_slow || zclock_mono() < ready->repeat_at_ms))
         return;
     int64_t timeout_ms = is_repeated ? SLOW_VERSION_MS : VERSION_MS;
     ready->is_slow = false;
     ready->tested_file = now;
+    ready->tested_content = content;
     ready->lacks_preupgrade = false;
     ready->version[0] = '\0';
     ready->is_confined =

@@ -11,7 +11,7 @@
  * If the plan points to a list that can change, that is read again, more often as the upgrade comes
  * nearer. A binary that it has withdrawn is ABSENT again.
  *
- * A try that has timed out is repeated, and a file that changes is tested again. A file of the
+ * A try that has timed out is repeated, and a binary is tested again when it or a library changes. A file of the
  * operator's ends a download at once. A binary that is not a file in the tree, such as an
  * image, is tested periodically instead. Nothing here stops or starts a node.
  */

@@ -77,8 +77,8 @@ static char exchange_byte(int socket, char byte)
 
 static void end_as_killed(int signal_number)
 {
-    fputs("stagger: the process that places the file was killed, so the file can be in place: type "
-          "the command again\n",
+    fputs("stagger: the process that places the file was killed, so the file can be in place: see "
+          "`stagger status`, and repeat the command if it shows no request\n",
           stderr);
     (void)signal(signal_number, SIG_DFL);
     (void)raise(signal_number);

@@ -124,16 +124,17 @@ static enum placing_answer take_draft_back(struct placing *placing)
     return PLACING_YES;
 }
 
+typedef enum placing_answer step_runner(struct placing *placing);
+
 /* Tries the draft and places it, and takes it back if the request that it belongs to is refused. Returns
  * the exit status. */
 static int place_draft(struct command_call *call, struct fetch_draft *draft)
 {
-    static enum placing_answer (*const steps[])(struct placing *
-                                                placing) = {[PLACING_TRY] = try_draft,
-                                                            [PLACING_ASK] = ask_command,
-                                                            [PLACING_RENAME] = rename_draft,
-                                                            [PLACING_REQUEST] = await_request,
-                                                            [PLACING_TAKE_BACK] = take_draft_back};
+    static step_runner *const steps[] = {[PLACING_TRY] = try_draft,
+                                         [PLACING_ASK] = ask_command,
+                                         [PLACING_RENAME] = rename_draft,
+                                         [PLACING_REQUEST] = await_request,
+                                         [PLACING_TAKE_BACK] = take_draft_back};
     struct placing placing = {.call = call, .draft = draft, .status = COMMAND_DONE};
     for (enum placing_step step = PLACING_TRY; !placing_has_ended(step);)
         step = placing_choose_next(step, steps[step](&placing));

@@ -294,6 +294,8 @@ void guard_take_event(struct agent *agent, const struct life_sight *sight, enum 
 bool guard_note_upgrade(struct agent *agent, enum life_event event,
                         const struct life_upgrade *upgrade, struct fault *fault);
 
+/* Returns the fingerprint that this version of cosmovisor's folders would be seen with, or 0 if the driver keeps none. */
+uint64_t guard_fingerprint_folder(const struct agent *agent, const char *version);
 /* Notes with which version the node was last started, if no change is in progress. A different one is a person's. */
 void guard_look_at_version(struct agent *agent);
 

@@ -59,6 +59,18 @@ struct life_sight guard_gather_life_sight(const struct agent *agent)
     return sight;
 }
 
+uint64_t guard_fingerprint_folder(const struct agent *agent, const char *version)
+{
+    struct cosmovisor tree;
+    char path[COSMOVISOR_PATH_MAX];
+    if (!runtime_traits(agent->runtime)->keeps_tree ||
+        !cosmovisor_find(&tree, agent->settings, NULL) ||
+        !cosmovisor_binary(&tree, version, path, NULL))
+        return 0;
+    uint64_t content = fingerprint_read_version(path);
+    return content ? content + text_hash(version) : 0;
+}
+
 /* Returns a fingerprint of what the node was last started with, or 0: the image's id, the binary in cosmovisor's folders, or else
  * that of the process that holds the databases. */
 static uint64_t fingerprint_started_version(const struct agent *agent)

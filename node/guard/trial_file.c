@@ -26,16 +26,17 @@ static void parse_way_back(const json_t *kept, struct way_back *way)
     text_fit(way->patch, sizeof way->patch, "%s", in_text(kept, "patch"));
     text_fit(way->previous, sizeof way->previous, "%s", in_text(kept, "previous"));
     text_fit(way->backup, sizeof way->backup, "%s", in_text(kept, "backup"));
+    way->content = in_fingerprint(kept, "content");
     way->era = (uint64_t)in_number(kept, "era");
     way->is_by_hand = in_bool(kept, "by_hand");
 }
 
 static json_t *build_way_back_json(const struct way_back *way)
 {
-    return json_pack("{s:s, s:o, s:o, s:o, s:o, s:b}", "stage", way_stages[way->stage], "patch",
-                     json_text(way->patch), "previous", json_text(way->previous), "backup",
+    return json_pack("{s:s, s:o, s:o, s:o, s:o, s:b, s:o}", "stage", way_stages[way->stage],
+                     "patch", json_text(way->patch), "previous", json_text(way->previous), "backup",
                      json_text(way->backup), "era", json_number(way->era), "by_hand",
-                     way->is_by_hand);
+                     way->is_by_hand, "content", json_fingerprint(way->content));
 }
 
 static void parse_seen(const json_t *kept, struct life_seen *seen)
@@ -98,7 +99,8 @@ static void parse_life(const json_t *kept, struct life *life)
 {
     *life = (struct life){.has_started = in_bool(kept, "started"),
                           .wants_return = in_bool(kept, "wants_return"),
-                          .has_switched = in_bool(kept, "switched")};
+                          .has_switched = in_bool(kept, "switched"),
+                          .replaced_content = in_fingerprint(kept, "replaced_content")};
     for (enum life_stage stage = LIFE_PROVEN; stage < LIFE_STAGE_COUNT; stage++)
         if (strcmp(in_text(kept, "stage"), stages[stage]) == 0)
             life->stage = stage;
@@ -151,7 +153,7 @@ static json_t *build_trial_json(const struct agent *agent)
         json_array_append_new(failed, json_text(record->failed[i]));
     return json_pack(
         "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, s:o, s:I, s:b,"
-        " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o, s:o, s:b, s:o, s:o}",
+        " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o, s:o, s:b, s:o, s:o, s:o}",
         "version", 1, "stage", stages[life->stage], "target", json_text(life->version), "budget",
         account->budget == VERDICT_NO_BUDGET ? NULL : json_number(account->budget), "missed",
         json_number(account->missed), "share_before", (int)account->share_before, "signed_last",
@@ -166,7 +168,8 @@ static json_t *build_trial_json(const struct agent *agent)
         record->is_unrestored, "patched_at", json_number(agent->witnesses.patched_at), "ran_before",
         json_fingerprint(record->ran_before), "switched_to", json_fingerprint(record->switched_to),
         "way_back", build_way_back_json(&life->way_back), "failure_past", record->is_failure_past,
-        "upgrade", build_upgrade_json(life), "seen", build_seen_json(&life->seen));
+        "upgrade", build_upgrade_json(life), "seen", build_seen_json(&life->seen),
+        "replaced_content", json_fingerprint(life->replaced_content));
 }
 
 void guard_load_trial(struct agent *agent)

@@ -202,6 +202,8 @@ bool versions_can_install(const struct agent *agent, const char *name)
     }
     if (get_kind(agent) == VERSIONS_BY_COMMAND)
         return is_chosen || (can_run_reinit(agent) && !is_binary_outdated(agent, name));
+    if (is_chosen && strcmp(life->version, name) != 0)
+        return versions_is_present(agent, life->version);
     return versions_is_present(agent, name) && !is_binary_outdated(agent, name);
 }
 

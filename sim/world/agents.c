@@ -183,6 +183,8 @@ static void start(struct world *w, uint32_t v)
     talk_up(w, v);
     struct coord_event event = {.kind = EVENT_START};
     w->hosts[v].forgotten |= a->journal_state != JOURNAL_KEPT;
+    if (a->journal_state != JOURNAL_KEPT && w->lives[v].stage != LIFE_PROVEN)
+        w->lives[v] = (struct life){.stage = LIFE_PROVEN};
     event.start.journal = a->journal_state;
     event.start.memory = a->journal;
     agents_event(w, v, &event);
@@ -367,12 +369,12 @@ static void tell_refused(struct world *w, const struct happening *h)
 void agents_step(struct world *w, const struct happening *h)
 {
     struct coord_event event = {.kind = EVENT_RUNTIME};
-    event.runtime.step = (enum coord_step_kind)(h->what >> 1 & 127);
+    enum coord_step_kind step = (enum coord_step_kind)(h->what >> 1 & 127);
     event.runtime.ok = h->what & 1;
-    host_end_owners_step(w, h->who, event.runtime.step, event.runtime.ok);
+    event.runtime.step = host_end_owners_step(w, h->who, step, event.runtime.ok);
     if (w->hosts[h->who].generation != h->what >> 8)
         return;
-    if (event.runtime.step == STEP_START || event.runtime.step == STEP_RESTORE)
+    if (step == STEP_START || step == STEP_RESTORE)
         host_up(w, h->who);
     agents_event(w, h->who, &event);
 }

@@ -192,23 +192,47 @@ static void begin_step(struct world *w, uint32_t v, enum coord_step_kind step)
         end_step(w, v, step, wait_ms, true);
 }
 
-void host_end_owners_step(struct world *w, uint32_t v, enum coord_step_kind step, bool ok)
+/* A simulated host is one whose operator's commands install and restore its versions. */
+static struct life_sight look_at_versions(const struct world *w, uint32_t v)
+{
+    const struct coord_memory *turn = &w->agents[v].core.memory;
+    return (struct life_sight){.installed = "",
+                               .previous = "",
+                               .target = "new",
+                               .backup = "",
+                               .runs_commands = true,
+                               .has_restore_command = true,
+                               .is_reboot = turn->errand == ERRAND_REBOOT,
+                               .has_turn_failed = turn->failed,
+                               .is_turn_offline = turn->state == COORD_OFFLINE};
+}
+
+enum coord_step_kind host_end_owners_step(struct world *w, uint32_t v, enum coord_step_kind step,
+                                          bool ok)
 {
     struct host *h = &w->hosts[v];
+    const struct life_sight versions = look_at_versions(w, v);
     if (owner_get_driver_step(h->doing.step) != step)
-        return;
+        return step;
+    enum coord_step_kind asked = owner_get_asked_step(h->doing.goal);
+    if (ok)
+        life_take_event(&w->lives[v], &versions, life_judge_success(&w->lives[v], &versions, step));
     w->owner.doing = h->doing;
     (void)owner_end_step(&w->owner, ok);
     h->doing = w->owner.doing;
+    return asked;
 }
 
 void host_ask_owner(struct world *w, uint32_t v, enum coord_step_kind step)
 {
-    const struct owner_sight sight = {
-        .is_turn_running = true, .is_turn_away = true, .turn_step = step};
+    const struct owner_sight sight = {.is_turn_running = true,
+                                      .is_turn_away = true,
+                                      .turn_step = step,
+                                      .versions = look_at_versions(w, v)};
     struct owner_record *owner = &w->owner;
     struct host *h = &w->hosts[v];
     owner->doing = h->doing;
+    owner->life = w->lives[v];
     owner_ask(owner, CAUSE_TURN, owner_goal_for_step(step));
     struct owner_action action = owner_decide(owner, &sight);
     if (action.verb == OWNER_INTERRUPT) {
@@ -216,10 +240,13 @@ void host_ask_owner(struct world *w, uint32_t v, enum coord_step_kind step)
         action = owner_decide(owner, &sight);
     }
     h->doing = owner->doing;
-    if (action.verb == OWNER_BEGIN)
-        begin_step(w, v, owner_get_driver_step(h->doing.step));
+    enum coord_step_kind decided = owner_get_driver_step(h->doing.step);
+    if (action.verb == OWNER_BEGIN) {
+        life_take_event(&w->lives[v], &sight.versions, h->doing.event);
+        begin_step(w, v, decided);
+    }
     if (h->hung) /* no result will come, and the turn asks again */
-        host_end_owners_step(w, v, step, false);
+        (void)host_end_owners_step(w, v, decided, false);
 }
 
 static void note_returned(struct world *w, uint32_t v, int64_t time_ms)

@@ -280,6 +280,7 @@ static void make_chain(struct world *w)
 static void allocate(struct world *w)
 {
     w->hosts = world_array(w, sizeof *w->hosts);
+    w->lives = world_array(w, sizeof *w->lives);
     w->agents = world_array(w, sizeof *w->agents);
     w->policies = world_array(w, sizeof *w->policies);
     w->sleeps = world_array(w, sizeof *w->sleeps);

@@ -79,7 +79,7 @@ struct host { /* what every block looks at comes first */
     bool forgotten;                   /* that it was installed: the journal is lost */
     struct verdict_evidence evidence; /* about its version, */
     uint64_t counted_height;          /* up to this block */
-    struct owner_change doing;        /* all that the owner of its node has to remember here */
+    struct owner_change doing; /* what the owner of its node has to remember, next to world.lives */
 };
 
 struct inbox {
@@ -134,6 +134,7 @@ struct world;
 typedef void world_event(struct world *w, const struct happening *h);
 
 struct world {
+    struct life *lives;        /* of each host's version */
     struct owner_record owner; /* of whichever host is deciding: a record for each would be large */
     struct memory memory;      /* of all arrays that do not grow */
     const struct sim_config *config;
@@ -283,8 +284,9 @@ void host_lose(struct world *w, uint32_t v);
 enum host_end host_ends(struct world *w, uint32_t v);
 /* Passes a turn's step to the owner of the node (coord/owner.h), and carries out what that decides. */
 void host_ask_owner(struct world *w, uint32_t v, enum coord_step_kind step);
-/* Tells the owner that this step has ended, unless it has begun a different one since. */
-void host_end_owners_step(struct world *w, uint32_t v, enum coord_step_kind step, bool ok);
+/* Tells the owner that this step has ended, unless it has begun a different one since. Returns the step that the turn has asked for. */
+enum coord_step_kind host_end_owners_step(struct world *w, uint32_t v, enum coord_step_kind step,
+                                          bool ok);
 void hosts_seen_signing(struct world *w, int64_t time_ms); /* after a block: who is back */
 
 /* --- agents.c --- */

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from tests.cli.test_setup import Host
+from tests.cli.test_upgrade_whole import NEEDS_LIBRARY
 from tests.runtime.test_runtime_preupgrade import NOTE, NOTING
 from tests.support.agent_case import Agent
 from tests.support.net import STAGGER, Devnet, Refused, poll
@@ -180,6 +181,27 @@ esac
         self.runs("v1.6.0")
         self.reach(self.net.height() + 3)
         self.agent.says("upgrade v1.6.0 has succeeded: this validator signs")
+
+    def test_an_earlier_version_is_forced_without_the_failed_binary(self) -> None:
+        program = self.tree / "upgrades/v1.6.0/bin/dcld"
+        program.write_text("#!/bin/sh\n[ $1 = version ] || exit 3\n")
+        self.reach(4)
+        self.agent.runs()
+        self.reach(self.plan("v1.6.0", 4))
+        self.agent.says("is stuck in upgrade v1.6.0")
+        program.unlink()
+        self.assertTrue(self.agent.talk("reboot", to="genesis", force=True)["ok"])
+        self.agent.says("current is genesis")
+
+    def test_a_library_that_comes_later_makes_the_version_ready(self) -> None:
+        folder = self.tree / "upgrades/v1.6.0"
+        (folder / "bin/dcld").write_bytes(NEEDS_LIBRARY)
+        self.plan("v1.6.0", 50)
+        self.agent.kill()
+        self.agent.start()
+        self.told(program="unfit")
+        write_executable(folder / "lib/libvm.so", "v1.6.0\n")
+        self.told(program="ready")
 
     def test_a_program_that_hangs(self) -> None:
         """A binary that hangs is restarted; one that is busy for hours is not."""

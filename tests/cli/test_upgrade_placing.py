@@ -5,8 +5,10 @@
 import contextlib
 import json
 import os
+import signal
 import socket
 import subprocess
+from pathlib import Path
 from socketserver import StreamRequestHandler, ThreadingUnixStreamServer
 from threading import Thread
 
@@ -64,6 +66,14 @@ def request(host, words, content):
     return done.returncode, done.stdout
 
 
+def list_children(*parents):
+    children = []
+    for stat in Path("/proc").glob("[0-9]*/stat"):
+        with contextlib.suppress(OSError):
+            children += [int(stat.parent.name)] if int(stat.read_text().rpartition(")")[2].split()[1]) in parents else []
+    return children
+
+
 REQUESTS = ["reboot --to v2", "upgrade prepare --name v2 --height 900"]
 REFUSAL = {"ok": False, "status": 2, "text": "not now"}
 
@@ -88,6 +98,20 @@ def test_a_request_that_might_be_accepted_keeps_its_file(host, words, answer, st
     with serve_agent(host, lambda: answer):
         assert request(host, words, FIXED)[0] == status
     assert (host.binary.read_bytes(), list(host.tree.glob(".*"))) == (FIXED, [])
+
+
+@pytest.mark.parametrize("words", REQUESTS)
+@pytest.mark.parametrize("answer", [{"ok": True}, REFUSAL], ids=("accepted", "refused"))
+def test_a_kill_of_the_child_after_the_rename_ends_the_command_as_killed(host, words, answer):
+    """An exit status would say that nothing has changed."""
+    def kill_child():
+        for child in list_children(*list_children(os.getpid())):
+            os.kill(child, signal.SIGKILL)
+        return answer
+
+    with serve_agent(host, kill_child):
+        status, said = request(host, words, FIXED)
+    assert (status, "the file can be in place" in said, host.binary.read_bytes()) == (-signal.SIGKILL, True, FIXED), said
 
 
 @pytest.mark.parametrize("words", REQUESTS)
@@ -139,6 +163,13 @@ def test_the_running_version_keeps_a_copy(host, copy):
         (store / "running/folder").mkdir(parents=True)
     assert "has replaced the binary of the current version" in offer(host, FIXED)[1]
     assert (store / copy / "folder/bin/noded").read_bytes() == PROGRAM
+
+
+def test_a_running_version_without_a_copy_gets_a_warning(host):
+    """A unit runs this node, so the agent has made none."""
+    assert offer(host, PROGRAM)[0] == 0
+    (host.tree / "current").symlink_to("upgrades/v2")
+    assert "has no copy for a rollback" in offer(host, FIXED)[1]
 
 
 def test_the_running_binary_gets_a_warning(host):

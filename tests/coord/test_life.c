@@ -147,6 +147,39 @@ static void a_rollback_leads_to_the_version_before_a_persons_own(void **state)
                      UNDO_NOT_WITHOUT_BACKUP);
 }
 
+static void a_persons_own_version_ends_a_trial(void **state)
+{
+    (void)state;
+    install_patch();
+    sight.is_reboot = false;
+    assert_int_equal(ask_for(STEP_STOP), STEP_STOP);
+    assert_int_equal(life_judge_request(&life, &sight, STEP_START), LIFE_START);
+    sight.installed = "v3";
+    sight.is_version_installed = false;
+    assert_int_equal(ask_for(STEP_START), STEP_START);
+    assert_int_equal(life.stage, LIFE_PROVEN);
+    see_version("v3", 3);
+    assert_true(life_runs_own_version(&life, 0));
+    assert_int_equal(ask_for_rollback(false), UNDO_PATCH);
+    assert_string_equal(life.way_back.previous, "v2");
+}
+
+static void a_rollback_does_not_take_other_files_for_the_previous_version(void **state)
+{
+    (void)state;
+    see_version("v1", 1);
+    sight.target = "v2";
+    sight.is_reboot = true;
+    install_patch();
+    pass_trial();
+    struct life_wish wish = {.content = 1, .has_backup = true, .can_restore = true};
+    assert_int_equal(life_judge_undo(&life, &sight, &wish), UNDO_PATCH);
+    wish.content = 9;
+    assert_int_equal(life_judge_undo(&life, &sight, &wish), UNDO_NOT_TO_OTHER_FILES);
+    wish.wants_data = true;
+    assert_int_equal(life_judge_undo(&life, &sight, &wish), UNDO_PATCH);
+}
+
 static void files_that_a_person_has_replaced_return_from_the_copy(void **state)
 {
     (void)state;
@@ -327,6 +360,8 @@ int main(void)
         TEST(a_further_version_takes_back_a_rollback),
         TEST(a_fix_becomes_the_previous_version_before_it_has_passed),
         TEST(a_rollback_leads_to_the_version_before_a_persons_own),
+        TEST(a_persons_own_version_ends_a_trial),
+        TEST(a_rollback_does_not_take_other_files_for_the_previous_version),
         TEST(files_that_a_person_has_replaced_return_from_the_copy),
         TEST(an_upgrade_by_hand_is_not_undone),
         TEST(nothing_returns_after_a_switch),
