@@ -161,17 +161,6 @@ static enum life_event judge_rollback(const struct life *life, const struct life
     return is_final || might_cross ? LIFE_GIVE_UP_TOO_LATE : LIFE_GIVE_UP;
 }
 
-/* A version on trial that a person has replaced, as in a maintenance, ends its trial. At an upgrade's height the trial stays, since it
- * bars a rollback. */
-static enum life_event judge_start(const struct life *life, const struct life_sight *sight)
-{
-    bool has_changed = life->stage == LIFE_ON_TRIAL && *life->version && *life->seen.name &&
-                       strcmp(life->seen.name, sight->installed) != 0;
-    return has_changed && !sight->has_reached_upgrade && was_replaced_by_hand(life, sight)
-               ? LIFE_REPLACED_BY_HAND
-               : LIFE_START;
-}
-
 enum life_event life_judge_request(const struct life *life, const struct life_sight *sight,
                                    enum coord_step_kind asked)
 {
@@ -180,7 +169,7 @@ enum life_event life_judge_request(const struct life *life, const struct life_si
         return judge_stop(life, sight);
     if (asked == STEP_REINIT)
         return judge_install(life, sight);
-    return asked == STEP_RESTORE ? judge_rollback(life, sight) : judge_start(life, sight);
+    return asked == STEP_RESTORE ? judge_rollback(life, sight) : LIFE_START;
 }
 
 enum life_event life_judge_success(const struct life *life, const struct life_sight *sight,
@@ -196,11 +185,23 @@ enum life_event life_judge_success(const struct life *life, const struct life_si
     return step == STEP_REINIT && life_keeps_previous(life) ? LIFE_IS_INSTALLED : LIFE_NO_EVENT;
 }
 
+/* Returns whether a person has replaced the version on trial in a maintenance. At an upgrade's height that ends no trial, since the
+ * trial bars a rollback. */
+static bool is_trial_taken_over(const struct life *life, const struct life_sight *sight)
+{
+    bool has_changed =
+        *life->version && *life->seen.name && strcmp(life->seen.name, sight->installed) != 0;
+    return life->stage == LIFE_ON_TRIAL && sight->is_in_maintenance && has_changed &&
+           !sight->has_reached_upgrade && was_replaced_by_hand(life, sight);
+}
+
 enum life_event life_judge_rest(const struct life *life, const struct life_sight *sight)
 {
     if (life->stage == LIFE_PROVEN && sight->content != 0 && sight->content != life->seen.content &&
         !sight->has_reached_upgrade)
         return life->seen.content == 0 ? LIFE_IS_SEEN : LIFE_INSTALLED_BY_HAND;
+    if (is_trial_taken_over(life, sight))
+        return LIFE_INSTALLED_BY_HAND;
     if (life->stage == LIFE_REQUESTED && (!sight->is_turn_offline || sight->is_in_maintenance))
         return LIFE_TURN_ENDS;
     if (life->stage == LIFE_ON_TRIAL && sight->has_passed && !life->wants_return)
@@ -458,7 +459,6 @@ const struct life_row life_table[] = {
     {ON_TRIAL, LIFE_GIVE_UP, LIFE_RETURNING, STEP_RESTORE, give_up_trial},
     {PROVEN | REQUESTED | RETURNING, LIFE_GIVE_UP, LIFE_RETURNING, STEP_RESTORE, NULL},
     {ANY, LIFE_GIVE_UP_TOO_LATE, STAYS, STEP_START, NULL},
-    {ON_TRIAL, LIFE_REPLACED_BY_HAND, LIFE_PROVEN, STEP_START, keep_own_version},
     {RETURNING, LIFE_REPLACED_BY_HAND, LIFE_PROVEN, STEP_START, close_way_back},
     {PROVEN | FINAL | REQUESTED, LIFE_START, STAYS, STEP_START, NULL},
     {ON_TRIAL, LIFE_START, STAYS, STEP_START, note_start},
@@ -471,7 +471,7 @@ const struct life_row life_table[] = {
     {RETURNING, LIFE_RESTORED_BY_HAND, LIFE_PROVEN, STEP_NONE, NULL},
     {RETURNING, LIFE_ROLLBACK_IS_DROPPED, LIFE_ON_TRIAL, STEP_NONE, NULL},
     {PROVEN, LIFE_IS_SEEN, STAYS, STEP_NONE, note_seen},
-    {PROVEN, LIFE_INSTALLED_BY_HAND, STAYS, STEP_NONE, keep_own_version},
+    {PROVEN | ON_TRIAL, LIFE_INSTALLED_BY_HAND, LIFE_PROVEN, STEP_NONE, keep_own_version},
     {CHANGING, LIFE_OVERTAKEN, LIFE_PROVEN, STEP_NONE, NULL},
     {PROVEN | CHANGING, LIFE_UPGRADE_IS_NEEDED, STAYS, STEP_NONE, note_upgrade},
     {FINAL, LIFE_UPGRADE_IS_NEEDED, LIFE_PROVEN, STEP_NONE, note_upgrade},

@@ -96,11 +96,12 @@ static uint64_t fingerprint_started_version(const struct agent *agent)
 void guard_look_at_version(struct agent *agent)
 {
     bool is_changing = agent->node.step != STEP_NONE && agent->node.step != STEP_START;
-    if (!agent->runtime || agent->owner.life.stage != LIFE_PROVEN || is_changing ||
-        agent_is_in_upgrade(agent))
+    bool is_trial_paused = guard_is_on_trial(agent) && agent_is_in_maintenance(agent);
+    if (!agent->runtime || (agent->owner.life.stage != LIFE_PROVEN && !is_trial_paused) ||
+        is_changing || agent_is_in_upgrade(agent))
         return;
-    uint64_t content = fingerprint_started_version(agent);
-    if (content == 0 || content == agent->owner.life.seen.content)
+    uint64_t content = is_trial_paused ? 0 : fingerprint_started_version(agent);
+    if (!is_trial_paused && (content == 0 || content == agent->owner.life.seen.content))
         return;
     struct life_sight sight = guard_gather_life_sight(agent);
     sight.content = content;

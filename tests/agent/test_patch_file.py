@@ -1,6 +1,7 @@
 """Patches a validator of a devnet with one command, and undoes that within its turn."""
 import hashlib
 import json
+import signal
 import unittest
 
 from tests.runbook.world import World
@@ -47,27 +48,28 @@ class Patch(unittest.TestCase):
         self.assertEqual(binary.read_bytes(), good)
 
     def test_a_version_by_hand_ends_a_trial_and_a_rollback_needs_the_same_files(self) -> None:
-        world = self.enterContext(World("cosmos"))
-        net = world.devnet("cosmos", 7)
+        world = self.enterContext(World("kira"))
+        net = world.devnet("kira", 7)
         world.ready(0, world.in_its_hands(0))
         tree, binary = net.home_of(0) / "cosmovisor", net.home / "download"
+
+        def switch_by_hand(name: str) -> None:
+            self.assertEqual(world.run(0, "stagger pause --reason patch --force --wait").returncode, 0)
+            world.signal(0, signal.SIGKILL)
+            poll(lambda: world.status()["runtime"]["health"] == "down", "the node is down", PATIENCE_S, 0.3)
+            (tree / "current").unlink()
+            (tree / "current").symlink_to(f"upgrades/{name}")
+            self.assertEqual(world.run(0, "stagger unpause --wait").returncode, 0)
+
         for name, software in (("v2", "v0.4.14"), ("v3", "v0.4.15")):
             net.hand("program", str(binary), "--software", software)
             self.assertEqual(world.run(0, f"stagger upgrade prepare --name {name} --file {binary}").returncode, 0)
-        self.assertEqual(world.run(0, "stagger reboot --to v2 --expected 20s").returncode, 0)
-        poll(lambda: (status := world.status())["trial"] and status["state"] == "DONE", "v2 is on trial", PATIENCE_S, 0.3)
+        self.assertEqual(world.run(0, "stagger reboot --to v2").returncode, 0)
+        poll(lambda: (status := world.status())["trial"] and status["signing"] and status["in_set"], "v2 is on trial", PATIENCE_S, 0.3)
 
-        self.assertEqual(world.run(0, "stagger pause --reason patch --force --wait").returncode, 0)
-        (tree / "current").unlink()
-        (tree / "current").symlink_to("upgrades/v3")
-        self.assertEqual(world.run(0, "stagger unpause").returncode, 0)
-        poll(lambda: world.status()["runtime"]["by_hand"], "the agent sees v3", PATIENCE_S, 0.3)
+        switch_by_hand("v3")
         self.assertIn("v2 returns in place of v3", world.run(0, "stagger rollback --dry-run").stdout)
-
-        self.assertEqual(world.run(0, "stagger pause --reason patch --force --wait").returncode, 0)
-        (tree / "current").unlink()
-        (tree / "current").symlink_to("upgrades/v2")
-        self.assertEqual(world.run(0, "stagger unpause --wait").returncode, 0)
+        switch_by_hand("v2")
         self.assertIn("v3 returns in place of v2", world.run(0, "stagger rollback --dry-run").stdout)
         net.hand("program", str(tree / "upgrades/v3/bin/node"), "--software", "v0.4.16")
         refused = world.run(0, "stagger rollback")

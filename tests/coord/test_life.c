@@ -153,10 +153,11 @@ static void a_persons_own_version_ends_a_trial(void **state)
     install_patch();
     sight.is_reboot = false;
     assert_int_equal(ask_for(STEP_STOP), STEP_STOP);
-    assert_int_equal(life_judge_request(&life, &sight, STEP_START), LIFE_START);
+    sight.is_in_maintenance = true;
+    assert_int_equal(life_judge_rest(&life, &sight), LIFE_NO_EVENT);
     sight.installed = "v3";
     sight.is_version_installed = false;
-    assert_int_equal(ask_for(STEP_START), STEP_START);
+    life_take_event(&life, &sight, life_judge_rest(&life, &sight));
     assert_int_equal(life.stage, LIFE_PROVEN);
     see_version("v3", 3);
     assert_true(life_runs_own_version(&life, 0));
@@ -303,7 +304,8 @@ static const char *const event_names[LIFE_EVENT_COUNT] = {
     [LIFE_RESTORED_BY_HAND] = "you have restored the previous version in a maintenance",
     [LIFE_ROLLBACK_IS_DROPPED] = "the turn has dropped its rollback, and the node runs",
     [LIFE_IS_SEEN] = "the node is first seen to run its version",
-    [LIFE_INSTALLED_BY_HAND] = "the node has been started with a different one",
+    [LIFE_INSTALLED_BY_HAND] =
+        "the node has been started with a different one, or you have replaced a version on trial in a maintenance",
     [LIFE_UPGRADE_IS_NEEDED] =
         "the node needs an upgrade that its `upgrade-info.json` does not name",
     [LIFE_VERSION_IS_BROUGHT] =
