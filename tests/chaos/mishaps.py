@@ -2,6 +2,7 @@
 import asyncio
 
 from .history import Event, Period
+from .host.driver_command import ScriptedDriver
 from .host.driver_process import TREE
 from .host.host import Host, wait_until
 from .host.outages import OUTAGES
@@ -55,6 +56,11 @@ async def slow_down_backups(host: Host, seconds: int, by: str) -> None:
     host.clock.set_backup_time(seconds)
     host.history.slow_backups.append(Period(now()))
     await provoke_restart(host, by)
+
+
+async def slow_down_script(host: Host, seconds: float) -> None:
+    if isinstance(host.driver, ScriptedDriver):
+        host.driver.script_s = seconds
 
 
 async def put_version_by_hand(host: Host, way: str, then: str) -> None:

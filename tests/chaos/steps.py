@@ -413,6 +413,7 @@ STEPS = {
     "fail a start": StepKind(mishaps.fail_next_start, 0, {"by": (*OCCASIONS, "reboot --now --wait")}),
     "slow down the stop": StepKind(mishaps.slow_down_stop, 0, {"seconds": (120, 240), "by": OCCASIONS}),
     "slow down the backups": StepKind(mishaps.slow_down_backups, 0, {"seconds": (120, 240), "by": ("a patch", "nothing")}),
+    "slow down the script": StepKind(mishaps.slow_down_script, 0, {"seconds": (10,)}),
     "put a version by hand": StepKind(mishaps.put_version_by_hand, 0, {"way": ("switch", "copy"), "then": ("nothing", "roll back", "roll back")}),
     "offer a broken file": StepKind(mishaps.offer_broken_file, 0, {"damage": ("cut short", "fails", "a web page"), "name": ("new", "installed"),
                                                                    "command": ("upgrade prepare --name", "reboot --to")}),

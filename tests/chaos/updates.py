@@ -36,7 +36,9 @@ MOMENTS_OF_NETWORKS = {"fork-process": (NEAR, WAIT, STOP, BUILD, AGREEMENT, LAUN
 def add_update(story: Story, moment: str) -> Story:
     update = plan_step(STEP) | {"after": moment}
     if not is_network(story):
-        return Story(story.host, [story.steps[0], update, *story.steps[1:]])
+        # With the driver `command`, a restore takes only as long as the operator's script.
+        delays = [plan_step("slow down the script", seconds=10)] if moment == "a restore" else []
+        return Story(story.host, [*delays, story.steps[0], update, *story.steps[1:]])
     confirmation = {"confirmation": "after the halt"} if moment == WAIT else {}
     paces = {f"{number} pace": "slow" if number else "quick" for number in range(4)} if moment in (AGREEMENT, CERTIFICATE) else {}
     return Story(story.host | confirmation | paces, [*story.steps, update | {"host": 0}])

@@ -1,4 +1,5 @@
 """A host on which supervisord runs the node, and the operator's script installs versions in /opt/node."""
+import asyncio
 from pathlib import Path
 
 from ..history import Actor, Event, Version
@@ -17,6 +18,8 @@ RESTART_S = 3
 
 class ScriptedDriver(Driver):
     """What the drivers `command` and `systemd` have in common."""
+
+    script_s = 0.0  # how long the install script takes
 
     async def install(self, first: Version) -> str:
         self.switch_by_hand(self.stage(first))
@@ -45,6 +48,8 @@ class ScriptedDriver(Driver):
     async def run_install_script(self, puppet: Puppet) -> int:
         """It can be repeated, and remembers by itself what it has replaced."""
         step, target, previous = (puppet.environment.get(f"STAGGER_TURN_{name}", "") for name in ("STEP", "TARGET", "PREVIOUS"))
+        if self.script_s:
+            await asyncio.sleep(self.script_s)
         installed = self.find_installed()
         self.recorder.log("script", f"{step} with the target '{target}' and the previous version '{previous}'")
         if target == UPGRADE_NAME:
