@@ -132,6 +132,17 @@ def test_silence_needs_an_alarm_or_an_excuse_with_a_deadline(history, line, answ
     assert list_kinds(history, "ok-is-recent") == ([] if is_fair else ["not critical while the node has missed two minutes of blocks"])
 
 
+@pytest.mark.parametrize(("sdk", "has_switched", "is_given_up"), [("0.47", False, False), ("0.47", True, True), ("", False, True)])
+def test_only_the_switch_at_an_agreed_height_may_replace_a_newer_version(history, sdk, has_switched, is_given_up):
+    history.sdk = sdk
+    history.events.append((300, Event.UPGRADE_HEIGHT_REACHED))
+    if has_switched:
+        start_node(history, 400, NEW)
+    start_node(history, 600, Version("v1.6.3", 103, UPGRADE_NAME))
+    start_node(history, 700, NEW)
+    assert list_kinds(history, "good-stays") == (["gave up a version that is good"] if is_given_up else [])
+
+
 def test_being_out_of_the_set_does_not_explain_a_node_that_is_down(history):
     change_blocks(history, 600, signed=False, in_set=False)
     assert list_kinds(history, "ok-is-recent") == []

@@ -3,6 +3,7 @@ from collections.abc import Iterator
 from itertools import pairwise
 
 from ..history import Actor, Command, Event, History, Run
+from ..network import UPGRADE_NAME
 from .excuses import excuse
 from .facts import (
     FORGIVEN_BLOCKS,
@@ -59,6 +60,12 @@ def returned_in_time(history: History, change: Change, jailed_at: float) -> bool
     return "1" * 10 in signed and (runs[-1].version.works or any(run.version == change.previous.version for run in runs))
 
 
+def is_agreed_switch(history: History, run: Run) -> bool:
+    """Returns whether this start is the switch at an agreed height. Every version halts there, even one that is newer than the upgrade's."""
+    return bool(history.sdk) and run.at >= find_event(history, Event.UPGRADE_HEIGHT_REACHED) and \
+        run is next((first for first in history.runs if first.version.name == UPGRADE_NAME), None)
+
+
 def list_good_versions_given_up(history: History) -> Iterator[tuple[Change, Run, list[Command], tuple[str, ...]]]:
     """Yields the change, the start of the version that has replaced the good one, the commands that can have caused that, and the excuses.
     A crash of the host is none, since the agent can tell it by the boot id."""
@@ -67,6 +74,8 @@ def list_good_versions_given_up(history: History) -> Iterator[tuple[Change, Run,
         later = [run for run in history.runs if run.at >= change.first.at and run is not change.previous]
         successor = next((run for run in later if run.version != version), None)
         if not version.works or not successor or successor.by != Actor.STAGGER or successor.version.rank > version.rank:
+            continue
+        if is_agreed_switch(history, successor):
             continue
         since, until = change.began_at, successor.at
         excuses = excuse(history, since, until, "work-by-hand", "disk-full", "failed-by-accident", "long-migration-unseen", "budget-used", "outage",
