@@ -24,6 +24,7 @@ OBSERVE_S = 30
 LOOK_S = 2 * BLOCK_S
 STEPS_S = 60 * 60
 LONGEST_STEP_S = 5 * 60  # after the last one has begun
+TRIAL_LIMIT_S = 11 * 60  # limits.trial, and time to return
 FOLLOW_S = 150  # for a host to follow, or to finish what it does
 ENDING_S = 4 * 60
 REVIVAL_S = 90  # in which the operators' commands have to bring a halted chain back, or the story ends
@@ -123,12 +124,18 @@ def find_last_change_of_version(host: NetworkHost) -> float:
     return max((run.at for earlier, run in itertools.pairwise(host.history.runs) if run.version != earlier.version), default=0)
 
 
+def has_open_trial(host: NetworkHost) -> bool:
+    """Returns whether a patch that does not work is running, and its agent still has time to give it up. Each start renews that time."""
+    run = host.history.runs[-1]
+    return not run.version.works and run.version.name != run.version.software and now() < min(run.ended_at, run.at + TRIAL_LIMIT_S)
+
+
 def has_settled(cluster: Cluster, last_step_at: float) -> bool:
     """Returns whether more time without the operators would show nothing new."""
     history, last_block_at = cluster.history, cluster.chains.present.last_block_at
     disturbed_at = max(last_step_at, *map(find_last_disturbance, cluster.hosts))
     if now() - max(last_block_at, disturbed_at, *map(find_last_change_of_version, cluster.hosts)) > STILL_S:
-        return True
+        return not any(map(has_open_trial, cluster.hosts))
     is_halt_due = any(one.is_scheduled and one.kind in HALTING_KINDS and one.halted_at == FOREVER and now() < one.due_at + 60
                       for one in history.upgrades)
     if history.find_open_upgrade() or is_halt_due or now() - last_block_at > LOOK_S:
