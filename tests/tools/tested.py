@@ -61,7 +61,7 @@ DRIVERS = (
     Row("`systemd`", READ, ("real_height_drivers", "host_lifecycle_unit"), host="a unit"),
     Row("`docker`, with Docker Engine and Compose", READ, ("real_compose", "real_height_drivers", "real_rollback"), host="KIRA's Compose stack"),
     Row("`docker`, with podman", READ, ("host_lifecycle_container",), host="a container of podman"),
-    Row("`command`", NOT_TRIED, ("real_height_drivers",), "It is tested with simulated nodes."),
+    Row("`command`", NOT_TRIED, ("real_height_drivers",)),
     Row("`none`", NOT_TRIED, note="It is tested with simulated nodes."),
 )
 
