@@ -65,6 +65,11 @@ class Version:
     converts_data: bool = False
     rewrites_settings: bool = False
 
+    @property
+    def is_bad_patch(self) -> bool:
+        """An upgrade's own version has the name of its software, and is no patch."""
+        return not self.works and self.name != self.software
+
 
 @dataclass(frozen=True)
 class Mark:

@@ -124,7 +124,7 @@ EXCUSES = {
                               case.history.driver != "docker" and case.has_event(Event.HOST_BOOTED)),
     "vote-missed": Excuse("a paused validator without a YES vote would stop KIRA for good", after(Event.VOTE_MISSED)),
     "bad-patch": Excuse("a patch that does not work has run on this host", lambda case: any(
-        not run.version.works and run.version.name != run.version.software for run in case.history.runs if case.since <= run.at <= case.until)),
+        run.version.is_bad_patch for run in case.history.runs if case.since <= run.at <= case.until)),
     "data-converted": Excuse("a bad patch has converted data that have no backup", lambda case: not case.history.makes_backups and any(
         run.at < case.until and run.version.converts_data and not run.version.works for run in case.history.runs)),
 }

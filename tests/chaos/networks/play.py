@@ -127,7 +127,7 @@ def find_last_change_of_version(host: NetworkHost) -> float:
 def has_open_trial(host: NetworkHost) -> bool:
     """Returns whether a patch that does not work is running, and its agent still has time to give it up. Each start renews that time."""
     run = host.history.runs[-1]
-    return not run.version.works and run.version.name != run.version.software and now() < min(run.ended_at, run.at + TRIAL_LIMIT_S)
+    return run.version.is_bad_patch and now() < min(run.ended_at, run.at + TRIAL_LIMIT_S)
 
 
 def has_settled(cluster: Cluster, last_step_at: float) -> bool:
