@@ -141,7 +141,7 @@ static json_t *judge(const struct agent *agent, const struct agent_waiter *waite
     if (waiter->releases_since.ms != 0)
         return NULL; /* agent_resume_key_releases() answers it */
     if (waiter->commanded && waiter->goal == GOAL_BACK && guard_signs_elsewhere(agent))
-        return json_refusal(COMMAND_REFUSED, "signs-elsewhere", "the node is not started: %s",
+        return json_refusal(COMMAND_FAILED, "signs-elsewhere", "the node is kept down: %s",
                             status_advise_on_key(agent).text);
     if (waiter->awaits_restart)
         return restart_judge_outcome(agent);
