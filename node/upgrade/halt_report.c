@@ -6,6 +6,7 @@
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
 #include "node/genesis/rollback.h"
+#include "node/guard/guard.h"
 #include "node/upgrade/binary_groups.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/missed_fork.h"
@@ -16,13 +17,23 @@
 #define LISTED_MAX 100
 #define LATE_MS 60000 /* after its time, a plan no longer "comes" */
 
-/* Returns what this agent tells the others. It is ready only for as long as its home and the new binary are. */
+/* Returns what keeps this host from following a halt, apart from the new binary, or "". A patch that hangs cannot show the chain's last
+ * block, and is undone only when its trial ends. */
+static const char *describe_hindrance(const struct halt *halt)
+{
+    const struct agent *agent = halt->agent;
+    if (!*halt->hindrance && guard_is_patch_on_trial(agent) && !agent->guard.progress.answers)
+        return "a patch is on trial, and its node does not answer; `stagger status` shows the trial";
+    return halt->hindrance;
+}
+
+/* Returns what this agent tells the others. It is ready only for as long as its node, its home and the new binary are. */
 static struct roll_record get_own_record(const struct halt *halt)
 {
     struct roll_record record = ladder_record(&halt->core);
     enum ready_state program = ready_get_state(halt->program->ready);
     if (record.word == ROLL_READY &&
-        (*halt->hindrance || program == READY_ABSENT || program == READY_UNFIT))
+        (*describe_hindrance(halt) || program == READY_ABSENT || program == READY_UNFIT))
         record.word = ROLL_PREPARING;
     return record;
 }
@@ -235,8 +246,8 @@ static const char *describe_missing_needs(const struct halt *halt)
         return absent && m->attempt == 0 && m->state < LADDER_AGREEING
                    ? ready_get_text(halt->program->ready)
                    : "";
-    if (*halt->hindrance)
-        return halt->hindrance;
+    if (*describe_hindrance(halt))
+        return describe_hindrance(halt);
     return program != READY_OK ? ready_get_text(halt->program->ready) : "";
 }
 

@@ -127,6 +127,14 @@ def test_an_agent_that_is_gone_is_not_ready(forked):
     assert list_kinds(forked) == {"an agent that is gone counts as ready"}
 
 
+@pytest.mark.parametrize(("needs", "kinds"), [(None, {"a host whose patch hangs is called ready"}), ("an answer of its node", set())])
+def test_a_host_whose_patch_hangs_is_not_ready(forked, needs, kinds):
+    host = forked.hosts[0]
+    host.history.runs[0].version = replace(OLD, name="v0.4.13.1", behaviour="hangs", works=False)
+    add_status(host, 550, concerns=[{"level": "warning"}], trial={"version": "v0.4.13.1"}, upgrade={"state": "READY", "needs": needs})
+    assert {violation.kind for violation in judge_outcome.check_witnesses(forked)} == kinds
+
+
 def test_a_node_on_the_old_chain_keeps_no_mempool_closed(forked):
     forked.has_stale_source, forked.ended_at = True, END_S + 400
     for host in forked.hosts:

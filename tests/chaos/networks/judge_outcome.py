@@ -1,7 +1,7 @@
 """Judges where a network ends: `one-chain`, `network-returns`, and what `fresh-evidence` means for all hosts."""
 from typing import Any
 
-from ..history import FOREVER
+from ..history import FOREVER, Status
 from ..host.behaviours import BEHAVIOURS
 from ..judge.excuses import excuse
 from ..judge.facts import Violation, Violations
@@ -29,9 +29,12 @@ def find_last_word(host: HostRecord, upgrade: Upgrade) -> dict[str, Any]:
     return said[-1] if said and said[-1].get("name") == upgrade.software else {}
 
 
+def says_ready(word: dict[str, Any]) -> bool:
+    return word.get("state") == "READY" and not word.get("needs")
+
+
 def was_called_ready(host: HostRecord, upgrade: Upgrade) -> bool:
-    said = find_last_word(host, upgrade)
-    return said.get("state") == "READY" and not said.get("needs")
+    return says_ready(find_last_word(host, upgrade))
 
 
 def was_return_promised(voters: list[HostRecord], upgrade: Upgrade) -> bool:
@@ -125,6 +128,11 @@ def could_be_ready(host: HostRecord, at: float) -> bool:
                for status in host.history.statuses)
 
 
+def is_patch_hanging(host: HostRecord, status: Status) -> bool:
+    run = host.history.find_run(status.at)
+    return bool(run and status.answer.get("trial") and run.version.is_bad_patch and run.at + MOVING_S < status.at < run.serves_at)
+
+
 def check_witnesses(history: NetworkHistory) -> Violations:
     """Each validator of the devnet has a power of one. A node on the old chain must not keep the mempools of the new one closed."""
     validators = [host for host in history.hosts if host.is_validator]
@@ -134,6 +142,8 @@ def check_witnesses(history: NetworkHistory) -> Violations:
             alive = sum(could_be_ready(other, status.at) for other in validators)
             if shown.get("state") in ("PREPARING", "READY") and ((shown.get("power") or {}).get("ready") or 0) > alive:
                 yield Violation(status.at, "an agent that is gone counts as ready", f"host {host.number}: {shown['power']['ready']}, and {alive} can be")
+            if says_ready(shown) and is_patch_hanging(host, status):
+                yield Violation(status.at, "a host whose patch hangs is called ready", f"host {host.number}")
     is_settled = any(upgrade.final_at < history.ended_at - REOPENING_S for upgrade in history.upgrades[-1:])
     if history.has_stale_source and is_settled and all(host.has_closed_mempool for host in validators):
         yield Violation(history.ended_at, "no node takes transactions while a source has stayed on the old chain")
