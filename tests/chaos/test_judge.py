@@ -132,6 +132,16 @@ def test_silence_needs_an_alarm_or_an_excuse_with_a_deadline(history, line, answ
     assert list_kinds(history, "ok-is-recent") == ([] if is_fair else ["not critical while the node has missed two minutes of blocks"])
 
 
+@pytest.mark.parametrize(("alarm_at", "is_fair"), [(1290, True), (1500, False)])
+def test_time_of_a_waiting_maintenance_begins_when_its_node_has_died(history, alarm_at, is_fair):
+    type_command(history, 100, "pause --expected 3m")
+    history.runs[0].ended_at = 1000
+    history.agent_runs = [Period(0, 1000), Period(1020)]
+    change_blocks(history, 1000, signed=False)
+    change_statuses(history, alarm_at, concerns=[{"level": "critical"}])
+    assert list_kinds(history, "ok-is-recent") == ([] if is_fair else ["not critical while the node has missed two minutes of blocks"])
+
+
 @pytest.mark.parametrize(("sdk", "has_switched", "is_given_up"), [("0.47", False, False), ("0.47", True, True), ("", False, True)])
 def test_only_the_switch_at_an_agreed_height_may_replace_a_newer_version(history, sdk, has_switched, is_given_up):
     history.sdk = sdk

@@ -89,12 +89,22 @@ def find_expected_time(case: Case) -> float:
     return max((int(found[1]) * UNITS_S[found[2]] if found else case.history.expected_s for found in typed), default=case.history.expected_s)
 
 
+def list_begins_without_stop(case: Case) -> list[float]:
+    """Returns when a maintenance has begun whose node has died while it waited for its turn. An agent that was away begins it on its return."""
+    history, run = case.history, case.find_latest_run(case.until)
+    pauses = history.find_commands(0, run.ended_at, "pause")
+    if not pauses or run.ended_at > case.until or any(pauses[-1].at <= one.asked_to_stop_at <= case.until for one in history.runs):
+        return []
+    return [max(run.ended_at, period.since) for period in history.agent_runs if period.until > run.ended_at + 1 and period.since <= case.until][:1]
+
+
 def is_within_turn(case: Case) -> bool:
     """Each stop, each start that belongs to a request, and each `pause` or `unpause` begins the expected time again."""
     history, in_maintenance = case.history, is_in_maintenance(case)
     moments = [command.at for command in history.find_commands(0, case.until, "pause", "unpause")]
     moments += [at for run in history.runs if (at := run.asked_to_stop_at) <= case.until and
                 (in_maintenance or not history.count_events(at - 1, at, Event.NODE_STOPPED_BY_HAND))]
+    moments += list_begins_without_stop(case) if in_maintenance else []
     moments += [run.at for before, run in pairwise(history.runs) if run.at <= case.until and
                 (before.asked_to_stop_at < FOREVER or before.version != run.version or history.find_commands(before.at, run.at, "reboot", "unpause"))]
     if not moments or (not in_maintenance and case.count_signed(max(moments), case.until) >= SETTLED_BLOCKS):
