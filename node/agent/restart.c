@@ -118,14 +118,15 @@ static bool is_plain_reboot_queued(const struct agent *agent)
            agent->node.agreed.restart_by == 0;
 }
 
-/* Cancels the queued reboot. A command that waits for it gets the outcome of this restart. */
+/* Cancels the queued reboot. A command that waits for it gets the outcome of this restart, unless it has asked for a version. */
 static void replace_queued_reboot(struct agent *agent)
 {
     struct coord_event cancel = {.kind = EVENT_OPERATOR};
     cancel.operator.command = COMMAND_CANCEL;
     for (int i = 0; agent->desk && i < CONTROL_CLIENTS_MAX; i++) {
         struct agent_waiter *waiter = &agent->desk->waiters[i];
-        waiter->awaits_restart |= waiter->commanded && waiter->own == COMMAND_REBOOT;
+        waiter->awaits_restart |=
+            waiter->commanded && waiter->own == COMMAND_REBOOT && !*waiter->request.version;
     }
     agent_say(agent, LEVEL_INFO, "this restart replaces the one that waits for its turn");
     agent_event(agent, &cancel);
