@@ -221,7 +221,8 @@ static void resume_budget_after_maintenance(struct agent *agent)
 
 /* Restarts the count of missed blocks if the validator is jailed. The chain then forgets its missed
  * blocks, and counts none until it is back. Otherwise the first block that is missed after the
- * return would roll back a good version. */
+ * return would roll back a good version. No validator leaves jail by itself, so the record says that no block counts, until the chain shows
+ * the return. An agent that restarts without blocks would otherwise interrupt a migration to save a validator that has nothing to lose. */
 static void reset_budget_if_jailed(struct agent *agent)
 {
     struct guard_trial *trial = &agent->guard.trial;
@@ -230,15 +231,22 @@ static void reset_budget_if_jailed(struct agent *agent)
     bool is_new = patience->known && patience->own.jailed_until_ms > record->jailed_until.ms;
     bool is_jailed =
         patience->known && patience->who.jailed && agent_is_ready(agent) && !agent_in_set(agent);
-    if (!is_new && !is_jailed)
+    bool was_jailed = record->counts_from.ms == INSTANT_NEVER.ms;
+    bool is_shown = agent_is_ready(agent) && (patience->known || agent_in_set(agent));
+    bool is_in_jail = is_shown ? is_jailed : was_jailed;
+    if (!is_new && !is_jailed && !was_jailed)
         return;
-    uint64_t budget = record->account.budget == VERDICT_NO_BUDGET ? VERDICT_NO_BUDGET
-                                                                  : compute_miss_budget(agent);
-    trial->is_unsaved |= is_new || record->account.missed > 0 || record->account.budget != budget;
+    uint64_t budget = record->account.budget;
+    if (patience->known && budget != VERDICT_NO_BUDGET)
+        budget = compute_miss_budget(agent);
+    trial->is_unsaved |= is_new || is_in_jail != was_jailed || record->account.missed > 0 ||
+                         record->account.budget != budget;
     record->account.budget = budget;
     record->account.missed = 0;
-    record->jailed_until.ms = patience->own.jailed_until_ms;
-    record->counts_from = record->counted_at = agent_now();
+    if (patience->known)
+        record->jailed_until.ms = patience->own.jailed_until_ms;
+    record->counted_at = agent_now();
+    record->counts_from = is_in_jail ? INSTANT_NEVER : record->counted_at;
 }
 
 bool guard_is_validator_paused(const struct agent *agent)

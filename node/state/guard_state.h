@@ -152,7 +152,7 @@ struct trial_record {
     bool has_signed_last;
     struct height counted;      /* the latest block in the account */
     struct instant counted_at;  /* blocks are estimated from here on */
-    struct instant counts_from; /* earlier blocks are not counted */
+    struct instant counts_from; /* earlier blocks are not counted; INSTANT_NEVER: it is jailed */
     struct instant rests_since; /* a maintenance has begun; 0: there is none */
     enum backup_health health;  /* of the node before the change */
     struct height given_up_at;  /* the latest counted block of a version that was given up */
