@@ -15,6 +15,7 @@ from ..recorder import Recorder
 from .node import ACTOR_VARIABLE
 
 PATIENCE_S = 1.5  # `upgrade prepare --height` waits for one look at the node, which ends on the next whole second
+INSTANT_S = 0.000001  # the clock moves only when all that is due now has happened
 
 
 def has_dry_run(line: str) -> bool:
@@ -39,4 +40,7 @@ async def run_dry(line: str, processes: Processes, recorder: Recorder) -> DryRun
 async def try_before(line: str, processes: Processes, recorder: Recorder) -> list[DryRun]:
     """Repeats a dry run that is refused, since the agent can be in the middle of something that ends at the same instant."""
     first = await run_dry(line, processes, recorder)
-    return [first, await run_dry(line, processes, recorder)] if first.status and now() - first.at < 0.1 else [first]
+    if not first.status or now() - first.at >= 0.1:
+        return [first]
+    await asyncio.sleep(INSTANT_S)
+    return [first, await run_dry(line, processes, recorder)]
