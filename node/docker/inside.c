@@ -204,6 +204,30 @@ static bool save_start_request(struct docker_inside *inside, json_t *how, struct
     return true;
 }
 
+/* Returns what is saved for a container of this name, as a new object. */
+static json_t *load_saved_file(const struct docker_inside *inside)
+{
+    char text[SAVED_MAX];
+    bool missing = false;
+    size_t size = 0;
+    json_t *kept = file_load(inside->folder, SAVED_FILE, text, sizeof text, &size, &missing, NULL)
+                       ? json_loadb(text, size, 0, NULL)
+                       : NULL;
+    if (strcmp(in_text(kept, "container"), inside->name) == 0)
+        return kept;
+    json_decref(kept);
+    return json_pack("{s:s}", "container", inside->name);
+}
+
+/* Saves the binary's path as soon as it is seen. An agent that next starts beside a stopped container would otherwise not know that a new
+ * image leaves the binary as it is. */
+static void save_binary_path(struct docker_inside *inside)
+{
+    json_t *kept = load_saved_file(inside);
+    json_set(kept, "program", json_text(inside->program));
+    inside->program_unsaved = !json_save(inside->folder, SAVED_FILE, kept, NULL);
+}
+
 /* Erases the saved start command, once the container is seen to start the node itself. If the
  * container were slow to do so next time, the saved command would start a second node. The binary's
  * path stays, as no process shows it once the node has halted. */
@@ -268,6 +292,8 @@ static void on_processes_listed(void *owner, const struct docker_reply *reply)
                   inside->process == DOCKER_PROCESS_RUNS && inside->root == 0;
     if (inside->own)
         forget_start_request(inside);
+    if (inside->program_unsaved)
+        save_binary_path(inside);
     if (!reply->ok && inside->container_idles && reply->status != 409) /* 409: it does not run */
         report_done(inside, false, reply->text);
     else
@@ -365,16 +391,9 @@ static json_t *make_configured_request(char *const words[])
  * NULL if none is saved for a container of this name. */
 static json_t *load_start_request(struct docker_inside *inside)
 {
-    char text[SAVED_MAX];
-    bool missing = false;
-    size_t size = 0;
-    if (!file_load(inside->folder, SAVED_FILE, text, sizeof text, &size, &missing, NULL))
-        return NULL;
-    json_t *kept = json_loadb(text, size, 0, NULL), *how = json_object_get(kept, "exec");
-    bool ours = strcmp(in_text(kept, "container"), inside->name) == 0;
-    how = ours && json_array_size(json_object_get(how, "Cmd")) > 0 ? json_incref(how) : NULL;
-    (void)snprintf(inside->program, sizeof inside->program, "%.199s",
-                   ours ? in_text(kept, "program") : "");
+    json_t *kept = load_saved_file(inside), *how = json_object_get(kept, "exec");
+    how = json_array_size(json_object_get(how, "Cmd")) > 0 ? json_incref(how) : NULL;
+    (void)snprintf(inside->program, sizeof inside->program, "%.199s", in_text(kept, "program"));
     json_decref(kept);
     return how;
 }
