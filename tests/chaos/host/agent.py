@@ -11,7 +11,7 @@ from typing import Any
 
 from ..history import Actor, Event, Period, Status
 from ..machine.clock import now
-from ..machine.processes import Output, Process, Processes, show_control_group
+from ..machine.processes import Output, Process, Processes, list_children, read_arguments, show_control_group
 from ..machine.sandbox import bind
 from ..recorder import Recorder
 from .disks import AGENT_DIR
@@ -74,6 +74,11 @@ class Agent:
             self.recorder.note(Event.AGENT_KILLED)
         if self.in_terminal:
             self.recorder.note(Event.AGENT_KEPT_DOWN)
+
+    def has_started_node(self) -> bool:
+        """Returns whether a node is its child. That process exists a moment before the harness hears of it."""
+        process = self.service.process
+        return bool(process and any(read_arguments(child)[:1] == ["start"] for child in list_children(process.pid)))
 
     def start(self) -> None:
         self.service.start(Actor.OPERATOR)

@@ -357,7 +357,7 @@ class Host:
         """Returns whether it is down: an agent can start it again at once."""
         self.recorder.note(Event.NODE_STOPPED_BY_HAND)
         await self.driver.stop_by_hand()
-        return not self.nodes.list_running()
+        return not self.nodes.list_running() and not self.agent.has_started_node()
 
     async def start_node_by_hand(self) -> None:
         await wait_until(lambda: self.is_up, COMMAND_PATIENCE_S)

@@ -151,6 +151,13 @@ def show_control_group(pid: int, group: str) -> None:
     bind(file, Path(f"/proc/{pid}/cgroup"))
 
 
+def read_arguments(pid: int) -> list[str]:
+    """Returns none if the process has exited."""
+    with contextlib.suppress(OSError):
+        return Path(f"/proc/{pid}/cmdline").read_text().split("\0")[1:-1]
+    return []
+
+
 def list_children(parent: int) -> list[int]:
     children = []
     for pid in list_processes():
