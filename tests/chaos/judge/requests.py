@@ -83,7 +83,8 @@ def has_outcome(history: History, request: Command, until: float) -> bool:
     since = request.at
     is_done = any(since <= run.at <= until and run.by != Actor.OPERATOR and request.target in ("", run.version.name) for run in history.runs)
     has_failed = any(status.answer.get("gave_up") or status.answer.get("failure") for status in history.statuses if since < status.at <= until)
-    others = [command for command in history.find_commands(since, until, "cancel", "reboot", "forget", "upgrade prepare") if command.line != request.line]
+    others = [command for command in history.find_commands(since, until, "cancel", "unpause", "reboot", "forget", "upgrade prepare")
+              if command.line != request.line]
     was_installed = any(run.version.name == request.target for run in history.runs if run.at <= since < run.ended_at)
     is_stopping = any(since <= run.asked_to_stop_at <= until < run.ended_at for run in history.runs)
     return bool(is_done or is_stopping or has_failed or others or was_installed or history.count_events(since, until, Event.UPGRADE_HEIGHT_REACHED, *WORK_BY_HAND))
