@@ -59,10 +59,12 @@ bool agent_is_release_enough(const struct agent *agent)
            agent_rehearse(agent, COMMAND_UNPAUSE) != REASON_NONE;
 }
 
+/* A start that waits at the gate, as after a boot, becomes the operator's restart too, so that his command can wait for its outcome. */
 void agent_release_key(struct agent *agent)
 {
-    bool can_start = agent->runtime && runtime_traits(agent->runtime)->starts &&
-                     agent->node.step == STEP_NONE && !agent_upgrade_has_node(agent);
+    bool is_free = agent->node.step == STEP_NONE || agent->node.step == STEP_START;
+    bool can_start = agent->runtime && runtime_traits(agent->runtime)->starts && is_free &&
+                     !agent_upgrade_has_node(agent);
     bool runs = agent->guard.progress.answers || guard_is_node_seen_running(agent);
     guard_release_key(agent);
     agent_say(agent, LEVEL_UNUSUAL,
