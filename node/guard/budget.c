@@ -219,34 +219,46 @@ static void resume_budget_after_maintenance(struct agent *agent)
     guard_save_trial(agent);
 }
 
+static bool was_validator_jailed(const struct trial_record *record)
+{
+    return record->counts_from.ms == INSTANT_NEVER.ms;
+}
+
+/* No validator leaves jail by itself, so the record holds until the chain shows the return. An agent that restarts without blocks would
+ * otherwise interrupt a migration to save a validator that has nothing to lose. */
+static bool is_validator_jailed(const struct agent *agent)
+{
+    const struct chain_patience *patience = &agent_facts(agent)->patience;
+    if (agent_is_ready(agent) && agent_in_set(agent))
+        return false;
+    if (agent_is_ready(agent) && patience->known)
+        return patience->who.jailed;
+    return was_validator_jailed(&agent->guard.trial.record);
+}
+
 /* Restarts the count of missed blocks if the validator is jailed. The chain then forgets its missed
  * blocks, and counts none until it is back. Otherwise the first block that is missed after the
- * return would roll back a good version. No validator leaves jail by itself, so the record says that no block counts, until the chain shows
- * the return. An agent that restarts without blocks would otherwise interrupt a migration to save a validator that has nothing to lose. */
+ * return would roll back a good version. */
 static void reset_budget_if_jailed(struct agent *agent)
 {
     struct guard_trial *trial = &agent->guard.trial;
     struct trial_record *record = &trial->record;
     const struct chain_patience *patience = &agent_facts(agent)->patience;
     bool is_new = patience->known && patience->own.jailed_until_ms > record->jailed_until.ms;
-    bool is_jailed =
-        patience->known && patience->who.jailed && agent_is_ready(agent) && !agent_in_set(agent);
-    bool was_jailed = record->counts_from.ms == INSTANT_NEVER.ms;
-    bool is_shown = agent_is_ready(agent) && (patience->known || agent_in_set(agent));
-    bool is_in_jail = is_shown ? is_jailed : was_jailed;
+    bool was_jailed = was_validator_jailed(record), is_jailed = is_validator_jailed(agent);
     if (!is_new && !is_jailed && !was_jailed)
         return;
     uint64_t budget = record->account.budget;
     if (patience->known && budget != VERDICT_NO_BUDGET)
         budget = compute_miss_budget(agent);
-    trial->is_unsaved |= is_new || is_in_jail != was_jailed || record->account.missed > 0 ||
+    trial->is_unsaved |= is_new || is_jailed != was_jailed || record->account.missed > 0 ||
                          record->account.budget != budget;
     record->account.budget = budget;
     record->account.missed = 0;
     if (patience->known)
         record->jailed_until.ms = patience->own.jailed_until_ms;
     record->counted_at = agent_now();
-    record->counts_from = is_in_jail ? INSTANT_NEVER : record->counted_at;
+    record->counts_from = is_jailed ? INSTANT_NEVER : record->counted_at;
 }
 
 bool guard_is_validator_paused(const struct agent *agent)
