@@ -5,7 +5,6 @@ the return to cosmovisor that `stagger setup` prints, the start script finds not
 
 The chain makes a block for each transaction alone, so every height comes when the test wants it to.
 """
-import contextlib
 import os
 import shutil
 import signal
@@ -77,14 +76,22 @@ class Script(Host):  # type: ignore[misc]
     def reach(self, height: int) -> None:
         """Sends transactions without effect until the chain has this height. Also returns if the node is down, as at a plan's
         height it is stopped at once."""
+        latest: dict[str, Any] = {}
+
         def advance_one_block() -> bool:
             status = self.net.answers(0)
-            if status and int(status["sync_info"]["latest_block_height"]) < height:
-                with contextlib.suppress(Refused):  # the one before still waits for its block
-                    self.account.send(upgrade(self.account, "reject", "nothing"))
-                return False
-            return True
-        poll(advance_one_block, f"block {height} comes")
+            if not status or int(status["sync_info"]["latest_block_height"]) >= height:
+                return True
+            latest["height"] = status["sync_info"]["latest_block_height"]
+            try:
+                latest["answer"] = self.account.send(upgrade(self.account, "reject", "nothing"))
+            except Refused as refusal:  # the one before still waits for its block
+                latest["answer"] = refusal
+            return False
+        try:
+            self.agent.asked(advance_one_block, f"block {height} comes")
+        except AssertionError as error:
+            self.fail(f"{error}\n--- the latest transaction\n{latest}")
 
     def runs(self, version: str) -> None:
         """Waits until the node reports this version."""
