@@ -11,7 +11,14 @@ from typing import Any
 
 from ..history import Actor, Event, Period, Status
 from ..machine.clock import now
-from ..machine.processes import Output, Process, Processes, list_children, read_arguments, show_control_group
+from ..machine.processes import (
+    Output,
+    Process,
+    Processes,
+    list_children,
+    read_arguments,
+    show_control_group,
+)
 from ..machine.sandbox import bind
 from ..recorder import Recorder
 from .disks import AGENT_DIR
