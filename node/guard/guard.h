@@ -306,6 +306,8 @@ void guard_recall_way_back(struct agent *agent);
 bool guard_read_backup(const struct agent *agent, const char *name, struct backup_node *node);
 bool guard_is_patch_on_trial(const struct agent *agent);
 bool guard_is_way_back_queued(const struct agent *agent);
+/* Returns whether a patch is on trial, and its node does not answer. */
+bool guard_is_patch_unreachable(const struct agent *agent);
 /* Returns whether a version is on trial that has not worked yet, in place of one that the agent can name. */
 bool guard_is_new_version_silent(const struct agent *agent);
 /* Returns whether this version was given up on this node, and has not passed a trial since. */

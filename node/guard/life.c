@@ -116,6 +116,11 @@ bool guard_is_patch_on_trial(const struct agent *agent)
     return life_is_patch_on_trial(&agent->owner.life, &sight);
 }
 
+bool guard_is_patch_unreachable(const struct agent *agent)
+{
+    return guard_is_patch_on_trial(agent) && !agent->guard.progress.answers;
+}
+
 bool guard_is_way_back_queued(const struct agent *agent)
 {
     return agent->runtime &&

@@ -21,8 +21,7 @@
  * block, and is undone only when its trial ends. */
 static const char *describe_hindrance(const struct halt *halt)
 {
-    const struct agent *agent = halt->agent;
-    if (!*halt->hindrance && guard_is_patch_on_trial(agent) && !agent->guard.progress.answers)
+    if (!*halt->hindrance && guard_is_patch_unreachable(halt->agent))
         return "a patch is on trial, and its node does not answer; `stagger status` shows the trial";
     return halt->hindrance;
 }
