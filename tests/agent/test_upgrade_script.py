@@ -85,7 +85,7 @@ class Script(Host):  # type: ignore[misc]
             latest["height"] = status["sync_info"]["latest_block_height"]
             try:
                 latest["answer"] = self.account.send(upgrade(self.account, "reject", "nothing"))
-            except Refused as refusal:  # the one before still waits for its block
+            except Refused as refusal:  # the previous transaction still waits for its block
                 latest["answer"] = refusal
             return False
         try:
