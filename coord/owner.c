@@ -118,6 +118,7 @@ static uint32_t list_steps(const struct owner_record *record, const struct owner
         [WANT_INSTALL] = BIT(OWNER_INSTALL),
         [WANT_RESTORE] = BIT(OWNER_RESTORE),
         [WANT_START] = BIT(OWNER_START),
+        [WANT_RESTART] = BIT(OWNER_STOP) | BIT(OWNER_START),
         [WANT_SWITCH] = BIT(OWNER_STOP) | BIT(OWNER_INSTALL) | BIT(OWNER_START),
         [WANT_RELOAD] = BIT(OWNER_STOP) | BIT(OWNER_WRITE_SETTING),
     };

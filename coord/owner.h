@@ -41,10 +41,11 @@ enum owner_goal {
     WANT_INSTALL,
     WANT_RESTORE,
     WANT_START,
-    WANT_SWITCH, /* to the version of an upgrade at a height */
-    WANT_RELOAD, /* the setting is written while the node is down */
-    WANT_BUILD,  /* the attempt's data and genesis, next to the node's */
-    WANT_LAUNCH, /* the node runs the attempt's version on them */
+    WANT_RESTART, /* both as one change; the agent asks for WANT_STOP instead */
+    WANT_SWITCH,  /* to the version of an upgrade at a height */
+    WANT_RELOAD,  /* the setting is written while the node is down */
+    WANT_BUILD,   /* the attempt's data and genesis, next to the node's */
+    WANT_LAUNCH,  /* the node runs the attempt's version on them */
     WANT_COUNT,
 };
 
@@ -99,9 +100,6 @@ struct owner_sight {
     bool is_stuck;      /* it has halted, hangs or has crashed, and nothing else restarts it */
     bool is_starting;   /* the step in progress has changed all that it will, and starts the node */
     bool waits_at_gate; /* it waits for start_decide(), or for another agent of this host */
-    /* the node, after an owed start has failed */
-    bool is_back;      /* it has come up anyway, no matter who has started it */
-    bool is_retry_due; /* it is down, the pause is over, and no driver keeps it up */
     /* the turn */
     bool is_turn_running; /* it takes events, and its requests can be ended */
     bool is_in_maintenance;
@@ -114,6 +112,9 @@ struct owner_sight {
     enum owner_ladder ladder;
     bool is_return;            /* the attempt runs the previous version */
     bool has_attempts_version; /* that is installed */
+    /* the node, after an owed start has failed */
+    bool is_back;      /* it has come up anyway, no matter who has started it */
+    bool is_retry_due; /* it is down, the pause is over, and no driver keeps it up */
     /* the key */
     bool signs_elsewhere;  /* it has, and the operator has not released it */
     bool is_second_signer; /* and the node runs, and was not killed a moment ago */

@@ -56,8 +56,8 @@ struct request {
     bool needs_turn; /* otherwise a rollback or an upgrade that is in progress carries it out */
     bool is_forced;  /* the operator overrules `same-era` and `runs-installed` for this version */
     uint64_t era;
-    uint64_t plan; /* the fingerprint of the plan that has made it, or 0 */
     enum request_stage stage;
+    uint64_t plan; /* the fingerprint of the plan that has made it, or 0 */
 };
 
 /* The fingerprints of the plans that stand. A missing one is 0. */
