@@ -178,7 +178,7 @@ static const struct command_option options[] = {
      .at = offsetof(struct wishes, check)},
     {"details", NULL,
      "also show the draw that decides about turns, and the connections to other agents",
-     .at = offsetof(struct wishes, details)},
+     .at = offsetof(struct wishes, details), .is_in_full = true},
     {0}};
 static const struct command_input input = {.options = options,
                                            .settings = control_settings,
