@@ -160,6 +160,8 @@ static const char *fill(const void *of, char key, char number[SENTENCE_NUMBER])
     int64_t first = say->number[1];
     switch (key) {
     case 'r':
+        if (say->line == SAY_GIVEN_BACK && say->reason == REASON_NONE)
+            return "it is no longer requested";
         return coord_reason_sentence(say->reason);
     case 's':
         return coord_state_name((enum coord_state)first);

@@ -209,7 +209,7 @@ static void a_turn_given_back(void **state)
     world_command(w, COMMAND_UNPAUSE, 0);
     world_story(w,
                 "the operator's command: unpause\n"
-                "block 8: giving up this turn: nothing prevents it\n"
+                "block 8: giving up this turn: it is no longer requested\n"
                 "send unpause until 18\n"
                 "block 8: the node is in sync; returning to the set\n"
                 "-> UNPAUSING\n"
