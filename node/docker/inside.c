@@ -6,12 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/base/launch.h"
 
 #define SAVED_FILE "docker-start"
-#define SAVED_MAX 16384
 #define PROCESSES_MAX 4096     /* bounds the walk up a chain of parents */
 #define START_TIMEOUT_MS 10000 /* a started node must appear within this time */
 #define OBSERVATION_VALID_MS 30000
@@ -207,12 +205,7 @@ static bool save_start_request(struct docker_inside *inside, json_t *how, struct
 /* Returns what is saved for a container of this name, as a new object. */
 static json_t *load_saved_file(const struct docker_inside *inside)
 {
-    char text[SAVED_MAX];
-    bool missing = false;
-    size_t size = 0;
-    json_t *kept = file_load(inside->folder, SAVED_FILE, text, sizeof text, &size, &missing, NULL)
-                       ? json_loadb(text, size, 0, NULL)
-                       : NULL;
+    json_t *kept = json_load(inside->folder, SAVED_FILE);
     if (strcmp(in_text(kept, "container"), inside->name) == 0)
         return kept;
     json_decref(kept);

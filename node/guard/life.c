@@ -118,7 +118,7 @@ bool guard_is_patch_on_trial(const struct agent *agent)
 
 bool guard_is_patch_unreachable(const struct agent *agent)
 {
-    return guard_is_patch_on_trial(agent) && !agent->guard.progress.answers;
+    return !agent->guard.progress.answers && guard_is_patch_on_trial(agent);
 }
 
 bool guard_is_way_back_queued(const struct agent *agent)
