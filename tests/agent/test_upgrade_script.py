@@ -22,6 +22,9 @@ from tests.support.net import STAGGER, Devnet, Refused, poll
 from tests.support.wire import Account, upgrade
 
 VERSIONS = ("1.5.2", "v1.6.0", "v1.7.0")
+# A node refuses all transactions from its start until its next block. In this test a restart after a crash can run the fixed binary, and
+# use up the upgrade's blocks, before the agent installs that binary and restarts the node. Only an empty block helps then.
+NET_OPTIONS = {"test_nothing_leads_back": ("--empty-blocks", "20s")}
 # Acts like DCL's start script: an upgrade that is still recorded as running has failed, and is rolled back.
 STARTING = """#!/bin/sh
 cd "$DAEMON_HOME/cosmovisor"
@@ -43,7 +46,7 @@ def write_executable(path: Path, text: str) -> None:
 class Script(Host):  # type: ignore[misc]
     def setUp(self) -> None:
         super().setUp()
-        self.net = self.enterContext(Devnet("dcl", 1, "--external-nodes", "--block-time", "100ms"))
+        self.net = self.enterContext(Devnet("dcl", 1, "--external-nodes", "--block-time", "100ms", *NET_OPTIONS.get(self._testMethodName, ())))
         self.dcl = self.net.home_of(0)
         self.tree, self.account = self.dcl / "cosmovisor", Account(self.net, 0)
         for version in VERSIONS:
