@@ -122,6 +122,30 @@ static void restart_for_signing(struct agent *agent)
         (void)order_reboot(agent, REQUEST_OF_SIGNING_STATE, 0, "", &ignored);
 }
 
+/* Returns whether no turn can begin now, because of the node's group, or because the turn could not start the node again. A maintenance
+ * needs `unpause` anyway. */
+static bool withholds_turn(struct agent *agent)
+{
+    return group_withholds_turn(agent) ||
+           (guard_bars_restart(agent) && agent->core.memory.errand != ERRAND_MAINTENANCE);
+}
+
+/* Tells the core when that changes. A group's window is short, so a permit that the agent has is offered at once. */
+static void update_withholding(struct agent *agent)
+{
+    bool withholds = withholds_turn(agent);
+    if (withholds == agent->turn.policy.group_withholds)
+        return;
+    agent->turn.policy.group_withholds = withholds;
+    if (agent->turn.started && agent->follow.ready)
+        journal_append_core(agent->journal, &agent->core);
+    if (withholds)
+        return;
+    agent_event(agent, &(struct coord_event){.kind = EVENT_TIME});
+    agent_offer_permit(agent);
+    agent_offer_permit_to_follower(agent);
+}
+
 static void on_beat(void *owner)
 {
     struct agent *agent = owner;
@@ -138,6 +162,8 @@ static void on_beat(void *owner)
         guard_poll_progress(agent);
     agent_poll_key_mark(agent);
     agent_resume_key_releases(agent);
+    if (!agent->group) /* a group does this after each look at its members */
+        update_withholding(agent);
     agent_role_poll(agent);
     restart_for_signing(agent);
     agent_chain_beat(agent);
@@ -210,7 +236,7 @@ static void set_policy(struct agent *agent, const struct coord_policy *policy)
     agent->turn.policy = *policy;
     agent->turn.policy.is_follower = agent_is_follower(agent);
     agent->turn.policy.in_group = agent->group != NULL;
-    agent->turn.policy.group_withholds = group_withholds_turn(agent);
+    agent->turn.policy.group_withholds = withholds_turn(agent);
     if (alerts_block(agent->alerts))
         agent->turn.policy.hours_from_min = agent->turn.policy.hours_to_min = COORD_HOURS_NONE;
     if (!agent->turn.started || !agent->follow.ready)
@@ -226,23 +252,6 @@ static void on_alerts(void *owner)
     struct fault fault;
     if (limits_policy(agent->settings, &policy, &fault))
         set_policy(agent, &policy);
-}
-
-/* Tells the core when its group begins or ceases to allow a turn. A window is short, so a permit
- * that the agent has is offered at once. */
-static void on_group_looked(struct agent *agent)
-{
-    bool withholds = group_withholds_turn(agent);
-    if (withholds == agent->turn.policy.group_withholds)
-        return;
-    agent->turn.policy.group_withholds = withholds;
-    if (agent->turn.started && agent->follow.ready)
-        journal_append_core(agent->journal, &agent->core);
-    if (withholds)
-        return;
-    agent_event(agent, &(struct coord_event){.kind = EVENT_TIME});
-    agent_offer_permit(agent);
-    agent_offer_permit_to_follower(agent);
 }
 
 static bool take_limits(struct agent *agent, const struct settings *settings, struct fault *fault)
@@ -268,7 +277,8 @@ static bool open_all(struct agent *agent, struct fault *fault)
     if (!wake_open(&agent->life.beat, agent->loop, on_beat, agent, fault) ||
         !wake_open(&agent->turn.wake, agent->loop, agent_time, agent, fault) ||
         !wake_open(&agent->follow.again, agent->loop, agent_retry_following, agent, fault) ||
-        !group_open(agent, on_group_looked, fault) || !take_limits(agent, agent->settings, fault) ||
+        !group_open(agent, update_withholding, fault) ||
+        !take_limits(agent, agent->settings, fault) ||
         !(folder_make_for_agent(dir, fault) || fault_within(fault, "agent.dir")) ||
         !open_account(agent, fault) || !agent_file_read(agent, fault) ||
         !agent_role_open(agent, fault) || !open_network(agent, fault) ||

@@ -76,6 +76,8 @@ static const char *note_of(const struct agent *agent, const struct agent_request
     if (*target && runtime_traits(agent->runtime)->runs_commands &&
         !settings_given(agent->settings, SETTING_COMMAND_REINIT))
         return "command.reinit is not set: only a hook or command.start can install the new version";
+    if (*target && guard_cannot_judge_image(agent))
+        return "the container starts its binary from a volume, so a new image does not change the node's version: replace the binary there";
     if (blocks == 0)
         return NULL;
     snprintf(text, FAULT_MAX,

@@ -157,6 +157,8 @@ void guard_take_commit(struct agent *agent, const struct feed_commit *shown);
 bool guard_signs_elsewhere(const struct agent *agent);
 /* Returns whether that is so, or might be, so that the node does not start before `unpause`. */
 bool guard_awaits_key_release(const struct agent *agent);
+/* Returns whether the node can keep running, but could not be started again before `unpause`. A restart has to wait then. */
+bool guard_bars_restart(const struct agent *agent);
 /* Returns whether the key signs elsewhere, and anything shows that the node runs. */
 bool guard_does_second_signer_run(const struct agent *agent);
 /* Returns what the other nodes show of the key now. */
@@ -225,6 +227,8 @@ void guard_note_running_binary(struct agent *agent, bool at_once);
 /* Returns a sentence if the node still runs that executable, although `version` is a different one
  * and was installed since. Returns NULL if it does not, or if that cannot be seen. */
 const char *guard_find_ignored_install(struct agent *agent, const char *version);
+/* Returns whether a new image would leave the node's binary as it is, at a time when no trial would notice that. */
+bool guard_cannot_judge_image(const struct agent *agent);
 
 /* --- trial_file.c --- */
 

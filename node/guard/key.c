@@ -93,6 +93,11 @@ bool guard_awaits_key_release(const struct agent *agent)
            (agent->guard.key.is_in_doubt && agent->guard.key.is_local);
 }
 
+bool guard_bars_restart(const struct agent *agent)
+{
+    return guard_awaits_key_release(agent) && !guard_signs_elsewhere(agent);
+}
+
 bool guard_does_second_signer_run(const struct agent *agent)
 {
     enum key_node node = agent->guard.key.history.latest.node;

@@ -137,3 +137,9 @@ const char *guard_find_ignored_install(struct agent *agent, const char *version)
                "or pass --force to change only the image";
     return is_different_file(agent, version) ? "the node still runs the previous binary" : NULL;
 }
+
+bool guard_cannot_judge_image(const struct agent *agent)
+{
+    return (guard_is_at_upgrade(agent) || guard_has_reached_upgrade(agent)) &&
+           runtime_find_volume_binary(agent->runtime).is_lasting;
+}

@@ -358,6 +358,11 @@ static struct agent_reason find_blocker_besides_group(const struct agent *agent,
         return explain_return_delay(agent, status);
     if (state == COORD_OFFLINE)
         return explain_step_delay(agent);
+    if (agent->core.memory.errand == ERRAND_REBOOT && coord_between_turns(state) &&
+        guard_bars_restart(agent)) {
+        const struct advice key = status_advise_on_key(agent);
+        return make_reason_from_advice("signs-elsewhere", true, &key);
+    }
     if (agent_is_follower(agent))
         return status->wanted || agent->core.memory.held ? follower_explain_wait(agent) : nothing;
     if (!agent_is_ready(agent))

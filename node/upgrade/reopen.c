@@ -14,6 +14,7 @@
 #include "coord/reopen.h"
 #include "node/home/mempool.h"
 #include "node/group/group.h"
+#include "node/guard/guard.h"
 #include "node/home/places.h"
 #include "node/upgrade/internal.h"
 
@@ -137,7 +138,7 @@ void reopen_restart_if_due(struct halt *halt)
     struct agent *agent = halt->agent;
     if (agent->send.opens.n == 0 || !agent_is_following(agent) || !agent_node_is_free(agent) ||
         !is_own_restart_due(agent, agent->send.opens) || !group_allows_restart(agent) ||
-        !can_open_mempool(halt))
+        guard_bars_restart(agent) || !can_open_mempool(halt))
         return;
     agent_say(agent, LEVEL_INFO,
               "block %" PRIu64 " has made the new chain final: restarting the node once more, so "

@@ -494,3 +494,27 @@ class Copies(Case):
         self.agent.asked(lambda: self.agent.command("unpause")[0] == 0, "the maintenance ends")
         self.await_alarm("lower than before")
         self.assert_stays_down(1)
+
+
+class MovedHome(unittest.TestCase):
+    """The node is restarted on a copy of its home, so its signing state stands still, and its next start would wait for `unpause`."""
+
+    def test_a_queued_turn_leaves_the_node_running(self):
+        world = self.enterContext(World("kira"))
+        net = world.devnet()
+        agent, home = world.ready(0, world.in_its_hands()), net.home_of(0)
+        agent.asked(lambda: json.loads((agent.dir / "signing-state.json").read_text())["risen"], "the signing state rises")
+        self.assertEqual([agent.command(word)[0] for word in ("hold", "reboot")], [0, 0])
+        program, moved = world.program_of(0), net.home / "moved"
+        script = program.read_text()
+        program.write_text(script.replace("\n", f'\n[ "$1" != start ] || {{ cp -a {home} {moved}; set -- start --home {moved}; }}\n', 1))
+        world.signal(0, signal.SIGKILL)
+        agent.until(lambda status: "Its next start waits" in str(status["concerns"]), "the alarm rings")
+        program.write_text(script)
+        net.next_blocks(20, 1)  # the core hears of it within a second, in which these quick blocks would give a turn
+        self.assertEqual(agent.command("unhold")[0], 0)
+        net.next_blocks(60, 1)
+        self.assertTrue(net.answers(0), agent.tail())
+        self.assertEqual(agent.status()["why"]["code"], "signs-elsewhere")
+        self.assertEqual(agent.command("unpause")[0], 0)
+        agent.until(lambda status: status["state"] == "DONE", "the turn is over")
