@@ -30,7 +30,7 @@ stagger_script(fleet_open long 1800 PROPERTIES COST 580)
 stagger_script(fleet_fork_mixed real 1800)
 stagger_script(fleet_fork_updated real 1800)
 
-# dockerd is not on the clock. In real time a signature that comes late is a missed one, so nothing else of ours runs beside these.
+# dockerd is not on the clock.
 foreach(name IN ITEMS fork_docker switch_docker switch_building rolling_building)
-    stagger_script(fleet_${name} real 1800 PROPERTIES RUN_SERIAL ON)
+    stagger_script(fleet_${name} real 1800)
 endforeach()

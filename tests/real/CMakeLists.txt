@@ -19,41 +19,40 @@ if(STAGGER_FUZZ)
 endif()
 stagger_script(real_peers real 7200 PROPERTIES FIXTURES_SETUP peers)
 
-# These count no signatures, so other tests may run beside them.
-set(parallel PROPERTIES FIXTURES_REQUIRED peers)
-stagger_pytest(real_network_test real 900 network_test.py ${parallel})
-stagger_pytest(real_proposals real 900 test_proposals.py ${parallel})
-stagger_script(real_cometbft real 900 TOOLS feed_tool reply_tool ${parallel})
-stagger_script(real_takeover real 900 ${parallel})
+# tests/tools/resume.py runs as many of them at once as the processors have room for. Those with the highest limit of time start first.
+set(with_peers PROPERTIES FIXTURES_REQUIRED peers)
+stagger_pytest(real_network_test real 900 network_test.py ${with_peers})
+stagger_pytest(real_proposals real 900 test_proposals.py ${with_peers})
+stagger_script(real_cometbft real 900 TOOLS feed_tool reply_tool ${with_peers})
+stagger_script(real_takeover real 900 ${with_peers})
 
-set(serial ${parallel} RUN_SERIAL ON)
 # reboot_docker and height_drivers need root and docker.io, the latter also mmdebstrap: setup-debian.sh --real
 foreach(name IN ITEMS proposer reboot reboot_killed reboot_docker upgrade height height_drivers roll_call supervisors dcl cases histories)
-    stagger_script(real_${name} real 900 ${serial})
+    stagger_script(real_${name} real 900 ${with_peers})
 endforeach()
 foreach(story IN ITEMS fork switch public stale)
-    stagger_script(real_upgrade_${story} real 1800 ${serial})
+    stagger_script(real_upgrade_${story} real 1800 ${with_peers})
 endforeach()
 foreach(sdk IN ITEMS 0.46 0.50)
-    stagger_script(real_open_${sdk} real 2400 ${serial})
+    stagger_script(real_open_${sdk} real 2400 ${with_peers})
 endforeach()
 foreach(chain IN ITEMS simd gaiad gaiad_tmkms wasmd)
-    stagger_script(real_scenario_${chain} real 2700 ${serial})
+    stagger_script(real_scenario_${chain} real 2700 ${with_peers})
 endforeach()
-stagger_script(real_fork_return real 3600 ${serial})
-stagger_script(real_group real 5400 ${serial})
-stagger_script(real_group_none real 900 ${serial})
+stagger_script(real_fork_return real 3600 ${with_peers})
+stagger_script(real_group real 5400 ${with_peers})
+stagger_script(real_group_none real 900 ${with_peers})
 foreach(patch IN ITEMS good panics drops_peer)
-    stagger_script(real_group_order_${patch} real 4200 ${serial})
+    stagger_script(real_group_order_${patch} real 4200 ${with_peers})
 endforeach()
-stagger_script(real_containers real 1800 ${serial}) # needs root and docker.io
-stagger_script(real_compose real 1200 ${serial}) # needs root, docker.io and Compose 2
-stagger_script(real_rollback real 2400 ${serial}) # needs root and docker.io
-stagger_pytest(real_agreed real 2400 test_agreed.py ${serial})
-stagger_pytest(real_trial real 900 test_trial.py ${serial})
-stagger_pytest(real_patches real 900 test_patches.py ${serial})
-stagger_pytest(real_alarm real 900 test_alarm.py ${serial})
-stagger_pytest(real_spare real 1800 test_spare.py ${serial})
-stagger_pytest(real_outage real 3600 test_outage.py ${serial})
-stagger_pytest(real_genesis real 1800 test_genesis.py ${serial}) # ten geneses, each made and started
-stagger_script(real_serf real 600 TOOLS gossip_node ${serial})
+stagger_script(real_containers real 1800 ${with_peers}) # needs root and docker.io
+stagger_script(real_compose real 1200 ${with_peers}) # needs root, docker.io and Compose 2
+stagger_script(real_rollback real 2400 ${with_peers}) # needs root and docker.io
+stagger_pytest(real_agreed real 2400 test_agreed.py ${with_peers})
+stagger_pytest(real_trial real 1800 test_trial.py ${with_peers})
+stagger_pytest(real_patches real 3000 test_patches.py ${with_peers})
+stagger_pytest(real_alarm real 900 test_alarm.py ${with_peers})
+stagger_pytest(real_spare real 1800 test_spare.py ${with_peers})
+stagger_pytest(real_outage real 3600 test_outage.py ${with_peers})
+stagger_pytest(real_genesis real 1800 test_genesis.py ${with_peers}) # ten geneses, each made and started
+stagger_script(real_serf real 600 TOOLS gossip_node ${with_peers} RUN_SERIAL ON) # it measures

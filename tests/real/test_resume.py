@@ -1,7 +1,9 @@
 """tests/tools/resume.py, with the real ctest on a suite of five small commands."""
+from concurrent.futures import Future
+
 import pytest
 
-from tests.tools.resume import Suite
+from tests.tools.resume import Suite, measure_work, wait_for_room
 
 TESTS = """
 add_test(alone sh -c "echo alone >> ran")
@@ -25,7 +27,7 @@ def run_suite(folder, sources="first"):
     """Returns the table, and the tests that have run."""
     (folder / "ran").write_text("")
     suite = Suite(["ctest", "--test-dir", str(folder)], folder / "results.jsonl", sources)
-    return suite.format_table(suite.run(1)), (folder / "ran").read_text().split()
+    return suite.format_table(suite.run()), (folder / "ran").read_text().split()
 
 
 def test_the_table_has_each_outcome_with_its_reason(folder):
@@ -53,3 +55,22 @@ def test_a_result_that_a_kill_has_cut_short_is_forgotten(folder):
 def test_other_sources_begin_again(folder):
     run_suite(folder)
     assert run_suite(folder, "second")[1] == ["peers", "good", "bad", "alone"]
+
+
+def test_the_longest_test_starts_first(folder):
+    (folder / "CTestTestfile.cmake").write_text(TESTS + "set_tests_properties(bad PROPERTIES TIMEOUT 900)")
+    assert run_suite(folder)[1] == ["peers", "bad", "good", "alone"]
+
+
+def test_a_further_test_starts_only_after_a_time_with_little_work():
+    busy, unknown, quiet = (0, 1), (1, 0.5), (0.5, 0.5)
+    readings = iter([*busy, *unknown, *quiet, "unread"])
+    wait_for_room([Future()], lambda: next(readings), 0.001)
+    assert list(readings) == ["unread"]
+
+
+def test_an_interrupted_test_lets_no_further_one_start():
+    interrupted = Future()
+    interrupted.set_exception(KeyboardInterrupt())
+    with pytest.raises(KeyboardInterrupt):
+        wait_for_room([Future(), interrupted], measure_work)

@@ -1,6 +1,10 @@
 """Runs the tests of a preset of ctest, continues where it was stopped, and prints one table.
 
     python3 -m tests.tools.resume real
+    python3 -m tests.tools.resume real -R scenario      # further words go to ctest, and choose among the tests
+
+Most tests wait for blocks, but their nodes miss some on a busy machine. So they run side by side, the longest first, and a further one starts only
+while the processors have room for it.
 
 Each result is kept in build/dev/results-PRESET.jsonl as soon as it is known. It counts for as long as the sources stay the same. A test that has
 passed is not repeated, and one that has failed or was skipped is. Exit status 0: nothing has failed.
@@ -13,7 +17,8 @@ import re
 import subprocess
 import sys
 import time
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Callable
+from concurrent.futures import FIRST_EXCEPTION, Future, ThreadPoolExecutor, wait
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
@@ -21,6 +26,8 @@ from tests import SOURCE
 
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 REASON_WIDTH = 110
+LOAD_MAX = 0.5  # the share of the processors above which no further test starts
+LOAD_S = 20  # over which that is measured; a new test has started its nodes by then
 
 
 @dataclass(frozen=True)
@@ -47,6 +54,27 @@ def find_reason(outcome: str, output: str) -> str:
     return found[found.lastindex or 0] if found else ""
 
 
+def measure_work() -> float:
+    """Returns for how many seconds each processor has worked so far, on average. Processes of lower priority yield, and do not count."""
+    ticks = 0
+    for file in Path("/proc").glob("[0-9]*/stat"):
+        with contextlib.suppress(OSError):
+            *times, _, nice = map(int, file.read_bytes().rpartition(b")")[2].split()[11:17])  # its own times, and those of its ended children
+            ticks += sum(times) if nice <= 0 else 0
+    return ticks / os.sysconf("SC_CLK_TCK") / len(os.sched_getaffinity(0))
+
+
+def wait_for_room(tests: list[Future[None]], measure: Callable[[], float] = measure_work, seconds: float = LOAD_S) -> None:
+    """Returns when all tests have ended, or the load has been low for so many seconds. It raises what a test has raised."""
+    while True:
+        before = measure()
+        ended, running = wait(tests, seconds, FIRST_EXCEPTION)
+        for test in ended:
+            test.result()
+        if not running or 0 <= measure() - before < LOAD_MAX * seconds:  # a process that no one has waited for takes its time with it
+            return
+
+
 class Suite:
     def __init__(self, ctest: list[str], ledger: Path, sources: str) -> None:
         self.ctest, self.ledger, self.sources = ctest, ledger, sources
@@ -55,9 +83,9 @@ class Suite:
         """Returns the tests that others need, those that can run next to each other, and those that run alone."""
         listing = json.loads(subprocess.run([*self.ctest, "--show-only=json-v1"], stdout=subprocess.PIPE, check=True).stdout)
         stages: tuple[list[str], list[str], list[str]] = ([], [], [])
-        for test in listing["tests"]:
-            properties = {one["name"] for one in test.get("properties", []) if one["value"]}
-            stages[0 if "FIXTURES_SETUP" in properties else 2 if "RUN_SERIAL" in properties else 1].append(test["name"])
+        tests = {test["name"]: {one["name"]: one["value"] for one in test.get("properties", []) if one["value"]} for test in listing["tests"]}
+        for name, properties in sorted(tests.items(), key=lambda test: -test[1].get("TIMEOUT", 0)):
+            stages[0 if "FIXTURES_SETUP" in properties else 2 if "RUN_SERIAL" in properties else 1].append(name)
         return stages
 
     def read_results(self) -> dict[str, Result]:
@@ -86,14 +114,22 @@ class Suite:
             file.write("\n" + json.dumps(asdict(result)))
         print(f"{name}: {outcome}", flush=True)
 
-    def run(self, jobs: int) -> list[Result]:
+    def run_side_by_side(self, names: list[str]) -> None:
+        with ThreadPoolExecutor(max(len(names), 1)) as pool:
+            tests: list[Future[None]] = []
+            for name in names:
+                wait_for_room(tests)
+                tests.append(pool.submit(self.run_test, name))
+            for test in tests:
+                test.result()
+
+    def run(self) -> list[Result]:
         needed, parallel, serial = self.list_stages()
         passed = {name for name, result in self.read_results().items() if result.outcome == PASSED}
         if passed:
             print(f"{len(passed)} tests have passed earlier; to run them again, remove {self.ledger}", flush=True)
-        for names, workers in ((needed, 1), (parallel, jobs), (serial, 1)):
-            with ThreadPoolExecutor(workers) as pool:
-                list(pool.map(self.run_test, [name for name in names if name not in passed]))
+        for names in (*([name] for name in needed), parallel, *([name] for name in serial)):
+            self.run_side_by_side([name for name in names if name not in passed])
         results = self.read_results()
         return [results[name] for name in needed + parallel + serial]
 
@@ -105,11 +141,11 @@ class Suite:
         return "\n".join([*rows, ", ".join(counts)])
 
 
-def main(preset: str) -> int:
+def main(preset: str, *choice: str) -> int:
     os.chdir(SOURCE)
-    suite = Suite(["ctest", "--preset", preset], SOURCE / f"build/dev/results-{preset}.jsonl", digest_sources(SOURCE))
+    suite = Suite(["ctest", "--preset", preset, *choice], SOURCE / f"build/dev/results-{preset}.jsonl", digest_sources(SOURCE))
     try:
-        results = suite.run(len(os.sched_getaffinity(0)) + 1)
+        results = suite.run()
     except KeyboardInterrupt:
         print("\nstopped; the same command continues from here")
         return 130
@@ -118,4 +154,4 @@ def main(preset: str) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1]) if len(sys.argv) == 2 else __doc__)
+    sys.exit(main(*sys.argv[1:]) if sys.argv[1:] else __doc__)
