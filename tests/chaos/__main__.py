@@ -12,11 +12,12 @@ import tempfile
 import time
 from pathlib import Path
 
+from tests.support.releases import LAST_RELEASE, build_release
+
 from .calm import CALM_STORIES
 from .campaign import play_campaign
 from .comparisons import (
     CHECKS,
-    LAST_RELEASE,
     SAME_LOG,
     make_kill_series,
     make_release_series,
@@ -29,7 +30,7 @@ from .machine.sandbox import Unavailable
 from .pair_table import format_pairs, measure_share
 from .progress import Progress
 from .report import Report, format_log
-from .runner import SOURCE, Result, Runner, build_released
+from .runner import SOURCE, Result, Runner
 from .series import Series, make_calm_series, make_seed_series, make_single_series
 from .shrink import shrink
 from .story import Story
@@ -158,18 +159,18 @@ class Printer:
 
 
 def list_series(options: argparse.Namespace, runner: Runner) -> list[Series]:
-    def build_release() -> Runner:
-        return runner.replace_program(build_released(options.build.resolve(), LAST_RELEASE))
+    def make_release_runner() -> Runner:
+        return runner.replace_program(build_release(options.build.resolve(), LAST_RELEASE))
 
     if options.all:
-        return [make_seed_series(runner, parse_seeds(ALL_SEEDS)), make_kill_series(runner), make_release_series(runner, build_release()),
-                make_update_series(runner, build_release())]
+        return [make_seed_series(runner, parse_seeds(ALL_SEEDS)), make_kill_series(runner), make_release_series(runner, make_release_runner()),
+                make_update_series(runner, make_release_runner())]
     if options.kills is not None:
         return [make_kill_series(runner, options.kills, options.sample)]
     if options.as_released is not None:
-        return [make_release_series(runner, build_release(), options.as_released, options.sample)]
+        return [make_release_series(runner, make_release_runner(), options.as_released, options.sample)]
     if options.updates is not None:
-        return [make_update_series(runner, build_release(), options.updates, options.sample)]
+        return [make_update_series(runner, make_release_runner(), options.updates, options.sample)]
     if options.calm is not None:
         return [make_calm_series(runner, options.calm)]
     series = make_seed_series(runner, options.seeds) if options.seeds else make_single_series(runner, Story(**json.loads(options.story)))
@@ -191,7 +192,7 @@ def find_ledger(options: argparse.Namespace, runner: Runner) -> Path:
 
 def run_stories(options: argparse.Namespace, scratch: Path) -> int:
     build, began = options.build.resolve(), time.monotonic()
-    program = build_released(build, options.released) if options.released else options.program or build / "stagger"
+    program = build_release(build, options.released) if options.released else options.program or build / "stagger"
     listed = read_expected() if program.resolve() == (build / "stagger").resolve() else set()
     report = Report(listed)
     if options.keep:

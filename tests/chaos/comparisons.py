@@ -20,7 +20,6 @@ from .runner import Result, Runner
 from .series import Played, Series, Stories, play_stories
 
 SAME_LOG, SAME_END, AS_RELEASED, UPDATED = CHECKS = ("same-log", "same-end", "as-released", "updated")  # the last is that of updates.py
-LAST_RELEASE = "6ac7082"
 HOSTS_PER_STORY = 10
 BATCH_PER_JOB = 8  # stories whose runs with the release are kept in memory
 

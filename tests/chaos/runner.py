@@ -65,20 +65,6 @@ def play_and_judge(story: Story, patience_s: float, keeps_files: bool) -> Result
     return result
 
 
-def build_released(build: Path, commit: str) -> Path:
-    """Returns the program of a commit, which is built from the repository's history once."""
-    folder = build / "chaos" / commit
-    if not (folder / "build/stagger").exists():
-        print(f"building {commit} in {folder}", flush=True)
-        (folder / "source").mkdir(parents=True, exist_ok=True)
-        archive = subprocess.run(["git", "-C", SOURCE, "archive", commit], stdout=subprocess.PIPE, check=True).stdout
-        subprocess.run(["tar", "-x", "-C", folder / "source"], input=archive, check=True)
-        subprocess.run(["cmake", "-S", folder / "source", "-B", folder / "build", "-G", "Ninja", "-DSTAGGER_MPI=OFF", "-DSTAGGER_TESTS=OFF"],
-                       stdout=subprocess.DEVNULL, check=True)
-        subprocess.run(["cmake", "--build", folder / "build", "--target", "stagger"], stdout=subprocess.DEVNULL, check=True)
-    return folder / "build/stagger"
-
-
 def copy_steady_zeromq(scratch: Path) -> dict[str, Path]:
     """Returns a copy of libzmq that does not read the processor's cycle counter, by the path of the original. ZeroMQ skips a look at the
     clock or at its commands while few cycles have passed, which no seed decides. A counter of zero means to it that there is none."""

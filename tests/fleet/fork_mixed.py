@@ -15,8 +15,6 @@ from collections.abc import Callable
 from pathlib import Path
 
 from tests import SOURCE
-from tests.chaos.comparisons import LAST_RELEASE
-from tests.chaos.runner import build_released
 from tests.fleet.fork import (
     NEXT,
     ForkFleet,
@@ -27,6 +25,7 @@ from tests.fleet.fork import (
 )
 from tests.fleet.place import Place, own_world
 from tests.support.net import STAGGER, need_stagger, skip
+from tests.support.releases import LAST_RELEASE, build_release
 
 VALIDATORS = 4
 BAD = "v0.4.15-no-start"
@@ -63,7 +62,7 @@ def build_last_release() -> Path:
     """Returns its program, or skips the test if the history lacks it."""
     if subprocess.run(["git", "-C", SOURCE, "cat-file", "-e", LAST_RELEASE], stderr=subprocess.DEVNULL, check=False).returncode:
         skip(f"this is not a clone with commit {LAST_RELEASE}")
-    return build_released(Path(STAGGER).absolute().parent, LAST_RELEASE)
+    return build_release(Path(STAGGER).parent, LAST_RELEASE)
 
 
 def run_with_release(module: str, play: Callable[[str], None]) -> None:

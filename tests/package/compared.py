@@ -3,41 +3,46 @@ that release's program, which is built from its commit.
 
     STAGGER=build/dev/stagger python3 -m tests.package.compared COMMIT [COMPARISON...]
 
-They take root, for network namespaces. What a comparison calls gone or different is a fault here, unless ACCEPTED says why it is none.
+They take root, for network namespaces. What a comparison calls gone or different is a fault here, unless a later release has brought it and
+LATER_STANDS lists it, or NO_INTERFACE says why no script relies on it. Both follow the README of $STAGGER_SHARED/released.
 """
 import os
 import re
 import shlex
-import signal
 import subprocess
 import sys
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
-from tests.package.scratch import SOURCE
-from tests.package.test_update_from_release import build_release
+from tests import SOURCE
 from tests.support.net import SHARED, STAGGER, need_stagger, skip
+from tests.support.releases import LAST_RELEASE, build_release, find_release_source
 
 COMPARE = SHARED / "released" / "compare"
 PATIENCE_S = 3600
-FAULT = re.compile(r"GONE |DIFFER |REFUSED NOW|MEANS ELSE|DEFAULT |ORDER |JUDGE:|HEARD:|.*DOES NOT COMPILE|.*DATA DIFFER|"
-                   r"Traceback|[\w.]+(Error|Expired): ")
-ACCEPTED = {
-    r"DEFAULT \('notify', 'urgent'\)": "there are more kinds of messages",
-    r"ORDER struct ladder": "a field of the release between them, which nobody initialises by position",
-    r"\w+ +(json|status|streams) (cancel|pause|reboot|unpause) (while|again|--wait)": "a command within a turn takes effect, or names one that does",
-    r"DIFFER hook .*STAGGER_TURN_TARGET: \['v2'\] -> \['empty', 'v2'\]": "it does: that reboot aims at no version",
-    r"DIFFER hook .*STAGGER_TURN_TARGET: \['empty', 'v2'\] -> \['v2'\]": "it names one: in a maintenance, a reboot needs --end-maintenance",
-    r"DIFFER streams run --check-config": "there are more notes",
-    r"DIFFER submit-upgrade without chain ids": "they are this chain's",
-    r"DIFFER --check-config where state lies beside": "backups hold it",
-    r"\w+ +(json event GET|route named by the page) /events": "what the page reads comes from the program that serves it",
-    r"DIFFER http FleetLock first pre-reboot": "who does not wait asks again",
-    r"DIFFER FleetLock answers at once: \['False'\] -> \['True'\]": "likewise, so it does not take as long as a turn",
-    r"DIFFER streams turns\b": "what it waits for, and how far it is",
-    # they depend on when they were asked, or on a vote that came in time
-    r"\w+ +(json |status |streams )?(agent\.dir|news|chain plan|tx vote|upgrade status|status --check \(a plan\))": "no alarm, or other votes",
+AT_ONCE = 3  # comparisons, which mostly wait
+FAULT = re.compile(r"GONE |DIFFER |REFUSED NOW|MEANS ELSE|DEFAULT |ORDER |JUDGE:|HEARD:|VALUE enum \w+(?<!_COUNT) |\S+: error: |.*undefined reference|"
+                   r".*DATA DIFFER|Traceback|[\w.]+(Error|Expired): ")
+ANSWER = r"\w+ +(json|status|streams)"  # how a line about a command begins
+# Where two releases contradict each other. None of these is accepted in a comparison with the last release.
+LATER_STANDS = {
+    rf"{ANSWER} pause again": "a second `pause` exits with 0",
+    rf"{ANSWER} reboot while paused": "`reboot` during a maintenance",
+    rf"{ANSWER} (cancel while paused|unpause --wait --json)": "the same: these commands follow that `reboot`, which ended the maintenance",
+    r"DIFFER hook .*STAGGER_TURN_TARGET: \['empty', 'v2'\] -> \['v2'\]": "the same: that `reboot` ran the hooks without a version",
+    r"DEFAULT \('notify', 'urgent'\)": "the default has all errors",
+    r"DIFFER status status --check \(.*\): \['[0-3]'\] -> \['[0-3]'\]": "`status --check` keeps the meaning of 0 to 3, not which state gets which",
+    r"DIFFER (http FleetLock first pre-reboot|FleetLock answers at once)": "200 means reboot, and any other answer: ask again",
+    r"ORDER struct ladder(_event)?: \['(beyond'|shown\.first', [^]]*)\]": "not in that list: releases differ in this order, and the later one is kept",
+}
+NO_INTERFACE = {
+    r"DIFFER streams (run --check-config|turns\b.*): \['out (-|err)'\] -> \['out (-|err)'\]": "notes for people, next to an unchanged answer",
+    r"\w+ +(json event GET|route named by the page) /events( \.warnings.*| \[)": "`watch --agent` does not read that",
+    r"GONE +(json )?agent\.dir": "files in agent.dir are migrated, and some exist only after an alert",
+    r"DIFFER (submit-upgrade without chain ids|--check-config where state lies beside)": "the earlier release has refused that",
+    r"\S+: error: initialization of .(.*). from incompatible pointer type .\1. ": "the comparison declares a nested struct a second time",
 }
 
 
@@ -50,7 +55,7 @@ UNPAUSE = r"tx unpause (?:while the own node is down, new: 2|through the node of
 COMPARISONS = {
     "values": Comparison("values.py OLD NEW"),
     "options": Comparison("helps.py OLD FULL_HELP"),
-    "headers": Comparison("headers.py OLD_SOURCE NEW_SOURCE", ("new compiles",)),
+    "headers": Comparison("headers.py OLD_SOURCE NEW_SOURCE", ("^new functions:",)),
     "changed": Comparison("changed.py OLD NEW", (UNPAUSE, UNPAUSE, *(f"cosmos, `{words}`, new: 0 " for words in
                                                                     ("status --check", "ok-to-stop", "turns --agent", "turns")))),
     "cross": Comparison("cross.py OLD NEW"),
@@ -72,14 +77,23 @@ COMPARISONS = {
     "half": Comparison("mixed.py OLD NEW half", ("every agent hears of every other",)),
     "fork": Comparison("mixed.py OLD NEW fork", ("fork-2 is proven, and every agent follows it", r"v0\.4\.15-no-start was left")),
 }
+# These use commands that the first releases lack.
+WITH_LAST_RELEASE = {
+    "prefixes": Comparison("prefixes.py OLD FULL_HELP", (" 0 not the same",)),
+    "rights": Comparison("rights.py OLD NEW", ("^0 differ",)),
+    "sim_options": Comparison("sim_options.py OLD FULL_HELP", (r"no longer one option: \[\]", "^0 differ")),
+    "update": Comparison("update.py OLD NEW", ("in the end: (IDLE|DONE), signing True", "replay: 0 ") * 10),
+    "plan_kira": Comparison("plans.py OLD NEW kira", (r"arrived: \[True, True, True, True\]",)),
+    "plan_dcl": Comparison("plans.py OLD NEW dcl", (r"arrived: \[True, True, True, True\]",)),
+}
 
 
-def find_faults(comparison: Comparison, said: str) -> list[str]:
-    """Returns the lines of a comparison's output that report a difference not in ACCEPTED, and the expected lines that are
-    missing."""
+def find_faults(comparison: Comparison, commit: str, said: str) -> list[str]:
+    """Returns the lines of a comparison's output that report a difference which is not accepted, and the expected lines that are missing."""
+    accepted = NO_INTERFACE if commit == LAST_RELEASE else NO_INTERFACE | LATER_STANDS
     lines = said.splitlines()
     empty = tuple(re.findall(r"^(GONE +json .*?\[\]) \[", said, re.MULTILINE))  # lists that were empty, so their fields could not be seen
-    wrong = [line for line in lines if FAULT.match(line) and not any(re.match(known, line) for known in ACCEPTED)
+    wrong = [line for line in lines if FAULT.match(line) and not any(re.match(known, line) for known in accepted)
              and not (empty and line.startswith(empty))]
     left = list(lines)
     for wanted in comparison.expected:
@@ -99,20 +113,27 @@ def write_full_help(folder: Path) -> Path:
     return wrapper
 
 
-def run_comparison(comparison: Comparison, release: Path, folder: Path) -> list[str]:
-    """Runs one comparison against the release that is built in `release`, and returns its faults."""
-    places = {"OLD_SOURCE": release / "source", "NEW_SOURCE": SOURCE, "OLD": release / "build" / "stagger", "NEW": STAGGER,
-              "FULL_HELP": write_full_help(release)}
-    words = re.sub("|".join(places), lambda name: str(places[name[0]]), comparison.words).split()
+def run_comparison(comparison: Comparison, release: Path, folder: Path) -> str:
+    """Runs one comparison against the program of a release, and returns its output. Its namespace ends with this process."""
+    source = find_release_source(release)
+    places = {"OLD_SOURCE": source, "NEW_SOURCE": SOURCE, "OLD": release, "NEW": STAGGER, "FULL_HELP": write_full_help(folder)}
+    words = [re.sub("|".join(places), lambda name: str(places[name[0]]), word) for word in comparison.words.split()]
     shell = ["bash"] if words[0].endswith(".sh") else ["python3", "-B"]  # the one on the path, which has what they import
-    environment = {**os.environ, "OLD_TESTS": str(release / "source/tests"), "NEW_TESTS": str(SOURCE / "tests"), "TMPDIR": str(folder)}
-    if words[0] == "setup.py":  # it imports test_setup and cli_case by their bare names
-        environment["PYTHONPATH"] = os.pathsep.join(str(SOURCE / part) for part in ("", "tests/cli", "tests/support"))
-    with subprocess.Popen(["./ns", *shell, *words], cwd=COMPARE, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, text=True) as process:
-        signal.signal(signal.SIGTERM, lambda *_: process.kill())  # and the namespace with it
-        said, _ = process.communicate(timeout=PATIENCE_S)
-    return find_faults(comparison, said)
+    environment = {**os.environ, "OLD_TESTS": str(source / "tests"), "NEW_TESTS": str(SOURCE / "tests"), "TMPDIR": str(folder)}
+    environment.pop("PYTHONPATH", None)
+    return subprocess.run(["setpriv", "--pdeathsig", "KILL", "./ns", *shell, *words], cwd=COMPARE, env=environment, stdin=subprocess.DEVNULL,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=PATIENCE_S, check=False).stdout
+
+
+def count_faults(name: str, commit: str, release: Path) -> int:
+    """Runs the comparison of this name, and prints its faults."""
+    comparison = (COMPARISONS | WITH_LAST_RELEASE)[name]
+    with tempfile.TemporaryDirectory(prefix="compared-") as folder:
+        Path(folder).chmod(0o755)  # some commands run as other users
+        wrong = find_faults(comparison, commit, run_comparison(comparison, release, Path(folder)))
+    again = [f"again: STAGGER={STAGGER} python3 -m tests.package.compared {commit} {name}"] if wrong else []
+    print("\n    ".join([f"{name}: {len(wrong)} faults", *wrong, *again]), flush=True)
+    return len(wrong)
 
 
 def main() -> None:
@@ -122,18 +143,11 @@ def main() -> None:
         skip("there is nothing to compare with, or this is not root")
     if subprocess.run(["git", "-C", SOURCE, "cat-file", "-e", commit], stderr=subprocess.DEVNULL, check=False).returncode:
         skip(f"the commit {commit} is not in this clone")
-    bad = 0
-    with tempfile.TemporaryDirectory(prefix="compared-") as place:
-        release = Path(place)
-        build_release(commit, release, False)
-        for name in names or COMPARISONS:
-            (release / name).mkdir()
-            wrong = run_comparison(COMPARISONS[name], release, release / name)
-            print(f"{name}: {len(wrong)} faults", *wrong, sep="\n    ", flush=True)
-            if wrong:
-                print(f"    again: STAGGER={STAGGER} python3 -m tests.package.compared {commit} {name}")
-            bad += len(wrong)
-    sys.exit(1 if bad else 0)
+    release = build_release(Path(STAGGER).parent, commit)
+    names = names or [*COMPARISONS, *(WITH_LAST_RELEASE if commit == LAST_RELEASE else ())]
+    with ThreadPoolExecutor(AT_ONCE) as pool:
+        faults = sum(pool.map(lambda name: count_faults(name, commit, release), names))
+    sys.exit(1 if faults else 0)
 
 
 if __name__ == "__main__":

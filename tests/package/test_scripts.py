@@ -7,6 +7,8 @@ SCRIPTS = {
     "released_compared_3651e96": "tests.package.compared 3651e96",
     "released_compared_f5dacce": "tests.package.compared f5dacce",
     "released_compared_71fa521": "tests.package.compared 71fa521",
+    "released_compared_8ba1b9e": "tests.package.compared 8ba1b9e",
+    "released_compared_6ac7082": "tests.package.compared 6ac7082",
 }
 
 

@@ -2,6 +2,7 @@
 its release's pages describe, or from its package. The turn must continue, and none of the agent's files may be lost. Each release
 in $STAGGER_SHARED/released is built from its commit.
 """
+import shutil
 import signal
 import subprocess
 import tempfile
@@ -9,7 +10,8 @@ from pathlib import Path
 
 from tests.package import test_update_in_turn
 from tests.package.scratch import SOURCE
-from tests.support.net import SHARED, skip
+from tests.support.net import SHARED, STAGGER, skip
+from tests.support.releases import build_release
 
 RELEASES = sorted(path.parent.name for path in (SHARED / "released").glob("*/offers.txt"))
 INSTALL = """case $1 in
@@ -30,29 +32,6 @@ stagger keys import validator --file "$3" --keys-dir /var/lib/stagger/keys --pas
 KEPT = "cd /var/lib/stagger && sha256sum agent.json gossip.key keys/* /etc/stagger/agent.conf /etc/stagger/passphrase"
 
 
-def run_checked(*words):
-    done = subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-    if done.returncode:
-        raise AssertionError(done.stdout[-3000:])
-
-
-def build_release(commit, folder, packaged):
-    """Builds the release at this commit in `folder`, and returns the path of its program, or of its package if `packaged`."""
-    source, made = Path(folder) / "source", Path(folder) / "build"
-    source.mkdir()
-    with subprocess.Popen(["git", "-C", SOURCE, "archive", commit], stdout=subprocess.PIPE) as archive:
-        subprocess.run(["tar", "-x", "-C", source], stdin=archive.stdout, check=True)
-    options = ["-DSTAGGER_MPI=OFF", "-DSTAGGER_TESTS=OFF"]
-    if packaged:  # as the preset `package` has it; the first packages needed neither
-        options += ["-DSTAGGER_PORTABLE=ON", "-DCMAKE_INSTALL_PREFIX=/usr"]
-    run_checked("cmake", "-S", source, "-B", made, "-G", "Ninja", *options)
-    run_checked("cmake", "--build", made, "--target", "all" if packaged else "stagger")
-    if not packaged:
-        return made / "stagger"
-    run_checked("cpack", "--config", made / "CPackConfig.cmake", "-B", folder)
-    return next(Path(folder).glob("stagger_*.deb"))
-
-
 class Before(test_update_in_turn.Agent):
     """Base class for an agent of an earlier release; load_tests() derives a class for each release."""
     __test__ = not RELEASES  # without releases it stands for their classes, and is skipped
@@ -62,8 +41,8 @@ class Before(test_update_in_turn.Agent):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="stagger-released-"))
-        cls.program = build_release(cls.commit, folder, cls.packaged)
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="stagger-released-"))  # the scratch machine sees no other disks
+        cls.program = shutil.copy(build_release(Path(STAGGER).parent, cls.commit, cls.packaged), folder)
 
     def install(self, settings, key):
         self.root.run("sh", "-ec", INSTALL, "sh", self.program, settings, key)

@@ -1,0 +1,32 @@
+"""Tests which lines of a comparison with a release count as faults."""
+import pytest
+
+from tests.package.compared import Comparison, find_faults
+from tests.support.releases import LAST_RELEASE
+
+FIRST = "3651e96"
+
+
+def is_fault(line, commit):
+    return find_faults(Comparison("live.py"), commit, line) == [line]
+
+
+@pytest.mark.parametrize("line", ["DIFFER status pause again: ['2'] -> ['0']", "DIFFER status status --check (a plan): ['0'] -> ['2']",
+                                  "ORDER struct ladder: ['beyond'] stands between the fields of before"])
+def test_a_contradiction_between_releases_excuses_no_change_since_the_last(line):
+    assert (is_fault(line, FIRST), is_fault(line, LAST_RELEASE)) == (False, True)
+
+
+@pytest.mark.parametrize("line", [
+    "GONE   json upgrade status --json (a plan) .name ['str']", "GONE   json reboot --wait --json .state ['str']",
+    "DIFFER status tx vote --json: ['0'] -> ['2']", "DIFFER status status --check (a plan): ['0'] -> ['4']",
+    "DIFFER streams turns --json: ['out -'] -> ['- err']", "VALUE enum WANT_SWITCH 6 -> 5", "every.c:675:43: error: 'WANT_RESTART' undeclared",
+    "every.c:9:1: error: initialization of 'int *' from incompatible pointer type 'long *' [-Werror]",
+    "ORDER struct ladder: ['beyond', 'more'] stands between the fields of before"])
+def test_any_other_difference_is_a_fault(line):
+    assert is_fault(line, FIRST)
+
+
+@pytest.mark.parametrize("line", ["VALUE enum REASON_COUNT 35 -> 37", "DIFFER streams turns --json: ['out -'] -> ['out err']"])
+def test_more_values_and_more_notes_are_no_fault(line):
+    assert not is_fault(line, LAST_RELEASE)

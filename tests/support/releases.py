@@ -1,0 +1,47 @@
+"""Builds the programs of earlier releases from the repository's history, once for all tests of a build."""
+import fcntl
+import os
+import subprocess
+from pathlib import Path
+
+from tests import SOURCE
+
+LAST_RELEASE = "6ac7082"
+# As the preset `package` has them. The first packages needed neither.
+PACKAGE_OPTIONS = ("-DSTAGGER_PORTABLE=ON", "-DCMAKE_INSTALL_PREFIX=/usr")
+
+
+def run_quietly(folder: Path, *words: str) -> None:
+    """Runs a step of a build. A compiler cache sees paths relative to the folder, so other clones can share its results."""
+    environment = os.environ | {"CCACHE_BASEDIR": str(folder), "CCACHE_NOHASHDIR": "1"}
+    done = subprocess.run(words, cwd=folder, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    if done.returncode:
+        raise RuntimeError(f"`{' '.join(words)}` has failed in {folder}:\n{done.stdout[-3000:]}")
+
+
+def build_commit(folder: Path, commit: str, is_packaged: bool) -> None:
+    print(f"building {commit} in {folder}", flush=True)
+    archive = subprocess.run(["git", "-C", SOURCE, "archive", "--prefix=source/", commit], stdout=subprocess.PIPE, check=True).stdout
+    subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
+    options = ("-DSTAGGER_MPI=OFF", "-DSTAGGER_TESTS=OFF", *(PACKAGE_OPTIONS if is_packaged else ()))
+    run_quietly(folder, "cmake", "-S", "source", "-B", "build", "-G", "Ninja", *options)
+    run_quietly(folder, "cmake", "--build", "build", "--target", "all" if is_packaged else "stagger")
+    if is_packaged:
+        run_quietly(folder, "cpack", "--config", "build/CPackConfig.cmake", "-B", str(folder))
+
+
+def build_release(build: Path, commit: str, is_packaged: bool = False) -> Path:
+    """Returns the program of a commit, or its Debian package. Tests that need the same one at the same time wait for each other."""
+    folder = build.absolute() / "releases" / (f"{commit}-package" if is_packaged else commit)
+    folder.mkdir(parents=True, exist_ok=True)
+    with (folder / "lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (folder / "built").exists():
+            build_commit(folder, commit, is_packaged)
+            (folder / "built").touch()
+    return next(folder.glob("stagger_*.deb")) if is_packaged else folder / "build/stagger"
+
+
+def find_release_source(program: Path) -> Path:
+    """Returns the tree from which build_release() has built this program."""
+    return program.parents[1] / "source"
