@@ -69,7 +69,8 @@
     X(SAY_MUTE, BROKEN, "the new version is in sync, but the validator signs nothing with it")     \
     X(SAY_REPLACED, INFO, "starting the new request at once: this node is not signing")            \
     X(SAY_OVERDUE, BROKEN, "the change has cost half of the blocks that the chain forgives")       \
-    X(SAY_PERMIT_WITHHELD, INFO, "epoch $1: this validator has a permit, but its group needs it")  \
+    X(SAY_PERMIT_WITHHELD, INFO,                                                                   \
+      "epoch $1: this validator has a permit, but its turn has to wait")                           \
     X(SAY_WITHDRAWN, INFO, "block $h: giving this turn back; the request waits for another one")   \
     X(SAY_DONE_IN_SYNC, INFO, "block $h: done, the node is in sync")                               \
     X(SAY_REPLACED_BEHIND, INFO, "starting the new request at once: this node is not in sync")

@@ -31,8 +31,6 @@ static void say(struct agent *agent, const struct coord_say *what)
     else if (what->line == SAY_MAINTENANCE)
         agent_say(agent, what->level, "block %" PRId64 ": %s", what->number[0],
                   advise_stop_by_hand(agent).text);
-    else if (what->line == SAY_PERMIT_WITHHELD && guard_bars_restart(agent))
-        agent_say(agent, what->level, "not now: %s", status_advise_on_key(agent).text);
     else if (what->line == SAY_REFUSED && agent_is_follower(agent))
         agent_say(agent, what->level, "not now: %s", role_describe_reason(agent, what->reason));
     else
