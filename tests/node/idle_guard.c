@@ -2,6 +2,7 @@
  * test_agent_store.c. They have separate tests. */
 #include "node/agent/restart.h"
 #include "node/guard/guard.h"
+#include "node/status/status.h"
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/target.h"
 #include "node/upgrade/steps.h"
@@ -68,6 +69,12 @@ void guard_note_start(void *a)
 }
 
 bool guard_signs_elsewhere(const struct agent *a)
+{
+    (void)a;
+    return false;
+}
+
+bool guard_bars_restart(const struct agent *a)
 {
     (void)a;
     return false;
@@ -204,4 +211,10 @@ bool guard_does_second_signer_run(const struct agent *a)
 {
     (void)a;
     return false;
+}
+
+struct advice status_advise_on_key(const struct agent *a)
+{
+    (void)a;
+    return (struct advice){.text = ""};
 }
