@@ -6,6 +6,7 @@ the chain would jail the validator. A version that is only slow is left alone, a
 The chain forgives 50 of 100 blocks, a minute. The versions are scripts around one simd. In every scene all blocks are read for missing
 signatures and evidence, and what the validator has signed last is watched: it never becomes less.
 """
+import functools
 import json
 import signal
 import subprocess
@@ -126,6 +127,14 @@ class Signer(threading.Thread):
             self.latest = max(found, self.latest)
 
 
+@functools.cache
+def lacks_signature(net: TrialNet, height: int) -> bool:
+    """Returns whether this block lacks the signature of validator 0. Asserts that it has no evidence."""
+    block = net.call(1, "block", height=str(height))["block"]
+    assert not block["evidence"]["evidence"], block["evidence"]
+    return net.address(0) not in {one["validator_address"] for one in block["last_commit"]["signatures"] if one["block_id_flag"] == SIGNED}
+
+
 class Judged(unittest.TestCase):
     """Base class: one network for all tests of a class, and the checks that follow each test."""
     fleet_class = TrialFleet
@@ -149,10 +158,11 @@ class Judged(unittest.TestCase):
 
     @classmethod
     def slow_down(cls) -> None:
-        """Restarts all nodes with the block time SLOW."""
+        """Restarts all nodes with the block time SLOW. They also look for votes to send less often, which is most of their work."""
         net = cls.fleet.net
         for number in range(net.count):
-            set_values(net.home_of(number) / "config/config.toml", {("consensus", "timeout_commit"): f'"{SLOW}"'})
+            set_values(net.home_of(number) / "config/config.toml", {("consensus", "timeout_commit"): f'"{SLOW}"',
+                                                                    ("consensus", "peer_gossip_sleep_duration"): '"30ms"'})
         cls.host.node_signal(signal.SIGTERM)
         for number in range(1, net.count):
             net.stop_node(number)
@@ -190,14 +200,8 @@ class Judged(unittest.TestCase):
         return answer
 
     def missed(self, first: int) -> list[bool]:
-        """Returns for each block from `first` whether it lacks the validator's signature. Asserts that no block has evidence."""
-        missed = []
-        for height in range(max(first, 2), self.height() + 1):
-            block = self.fleet.net.call(1, "block", height=str(height))["block"]
-            self.assertFalse(block["evidence"]["evidence"])
-            signed = {s["validator_address"] for s in block["last_commit"]["signatures"] if s["block_id_flag"] == SIGNED}
-            missed.append(self.fleet.net.address(0) not in signed)
-        return missed
+        """Returns for each block from `first` whether it lacks the validator's signature."""
+        return [lacks_signature(self.fleet.net, height) for height in range(max(first, 2), self.height() + 1)]
 
     def signs(self) -> None:
         """Waits until the validator has signed the latest STAYS blocks."""
