@@ -63,10 +63,13 @@ bool launch_starts_node(const char *line)
     return is_start_command(line, rest);
 }
 
-/* Some programs with a `start` subcommand only start a node as a different process. */
+/* Some programs with a `start` subcommand only start a node as a different process. Those that change the user look like one if a flag
+ * comes before the command, and would lend root's credit to that user's options. */
 bool launch_is_node(const char *line)
 {
-    static const char *const starters[] = {"scaller",   "cosmovisor", "docker", "podman",
-                                           "systemctl", "service",    NULL};
+    static const char *const starters[] = {"scaller",   "cosmovisor", "docker",  "podman",
+                                           "systemctl", "service",    "setpriv", "runuser",
+                                           "su",        "sudo",       "doas",    "systemd-run",
+                                           "nsenter",   "unshare",    "chroot",  NULL};
     return launch_starts_node(line) && !launch_is_one_of(line + strspn(line, BLANKS), starters);
 }
