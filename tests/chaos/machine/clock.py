@@ -85,8 +85,17 @@ def now() -> float:
     return asyncio.get_running_loop().time()
 
 
-def settle() -> None:
-    """Returns when the kernel has finished starting or ending processes, so that the harness never sees one half way."""
+def get_driver() -> ctypes.CDLL:
     loop = asyncio.get_running_loop()
     assert isinstance(loop, ClockLoop)
-    loop.clock.driver.driver_settle()
+    return loop.clock.driver
+
+
+def settle() -> None:
+    """Returns when the kernel has finished starting or ending processes, so that the harness never sees one half way."""
+    get_driver().driver_settle()
+
+
+def add_terminal(reader: int) -> None:
+    """Keeps the clock from moving while output is on its way through this terminal."""
+    get_driver().driver_add_terminal(reader)

@@ -9,7 +9,7 @@ from collections.abc import Callable, Coroutine, Sequence
 from pathlib import Path
 from typing import Any
 
-from .clock import settle
+from .clock import add_terminal, settle
 from .sandbox import bind
 
 ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "HOME": "/root", "LANG": "C.UTF-8",
@@ -23,6 +23,7 @@ class Output:
         if terminal:
             self.reader, self.writer = os.openpty()
             tty.setraw(self.writer)
+            add_terminal(self.reader)
         else:
             self.reader, self.writer = (end.detach() for end in socket.socketpair())
         os.set_blocking(self.reader, False)
@@ -31,9 +32,11 @@ class Output:
 
     def read_lines(self) -> None:
         with contextlib.suppress(BlockingIOError):
-            *lines, self.rest = (self.rest + os.read(self.reader, 1 << 20)).split(b"\n")
-            for line in lines:
-                self.on_line(line.decode(errors="replace"))
+            while more := os.read(self.reader, 1 << 20):  # a terminal gives it in parts, whose sizes no seed decides
+                self.rest += more
+        *lines, self.rest = self.rest.split(b"\n")
+        for line in lines:
+            self.on_line(line.decode(errors="replace"))
 
     def close(self) -> None:
         self.read_lines()

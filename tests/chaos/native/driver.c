@@ -23,6 +23,7 @@
 #include "tests/chaos/native/clock.h"
 
 #define LIVE_THREADS_MAX 2000
+#define TERMINALS_MAX 32
 #define YIELDS_BEFORE_SLEEP 20
 #define TURNS_MAX 1000000 /* at one instant; threads that need more keep each other busy for ever */
 #define NAP_NS (NS_PER_MS / 2)
@@ -35,11 +36,14 @@ struct thread {
 static struct clock_shared *shared;
 static struct thread threads[LIVE_THREADS_MAX];
 static int thread_count, last_id = 1, settled_id = 1, loadavg_file, stamp_file;
+static struct pollfd terminals[TERMINALS_MAX];
+static nfds_t terminal_count;
 static uint64_t draws;
 static int64_t patience_ns, lag_ns;
 
 int driver_open(int64_t now_ns, int64_t real_patience_ns, int64_t grid_ns, int devnet_slowness);
 void driver_set_seed(uint64_t seed);
+void driver_add_terminal(int reader);
 void driver_settle(void);
 int64_t driver_run(int events, int64_t until_ns);
 int64_t driver_lag(void);
@@ -278,12 +282,29 @@ static bool wake_next_thread(void)
     return first >= 0;
 }
 
+/* Notes the harness's end of a terminal, which stays open for the whole story. */
+void driver_add_terminal(int reader)
+{
+    if (terminal_count == TERMINALS_MAX)
+        abort();
+    terminals[terminal_count++] = (struct pollfd){.fd = reader, .events = POLLIN};
+}
+
+/* Waits until all that was printed to a terminal can be read. A worker of the kernel passes that on, late if the machine is busy. A poll()
+ * of the terminal itself waits for that worker, and one through epoll does not. */
+static void flush_terminals(void)
+{
+    if (terminal_count > 0)
+        (void)poll(terminals, terminal_count, 0);
+}
+
 /* Lets the threads run until none is ready or due. Returns false if the patience has run out. */
 static bool run_threads(void)
 {
     for (int turns = 0; turns < TURNS_MAX; turns++) {
         if (!wait_until_idle())
             return false;
+        flush_terminals();
         if (!wake_next_thread())
             return true;
     }
