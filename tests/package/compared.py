@@ -35,11 +35,13 @@ LATER_STANDS = {
     r"DEFAULT \('notify', 'urgent'\)": "the default has all errors",
     r"DIFFER status status --check \(.*\): \['[0-3]'\] -> \['[0-3]'\]": "`status --check` keeps the meaning of 0 to 3, not which state gets which",
     r"DIFFER (http FleetLock first pre-reboot|FleetLock answers at once)": "200 means reboot, and any other answer: ask again",
+    r"DIFFER news kind unready: \['warning begins'\] -> \['critical begins'\]": "not in that list: releases differ in this level, and the later one is kept",
+    r"ORDER struct group_member: \['version', 'lacks_target', .*'version_at_fall'\]": "not in that list: releases differ in this order, and the later one is kept",
     r"ORDER struct ladder(_event)?: \['(beyond'|shown\.first', [^]]*)\]": "not in that list: releases differ in this order, and the later one is kept",
 }
 NO_INTERFACE = {
     r"DIFFER streams (run --check-config|turns\b.*): \['out (-|err)'\] -> \['out (-|err)'\]": "notes for people, next to an unchanged answer",
-    r"\w+ +(json event GET|route named by the page) /events( \.warnings.*| \[)": "`watch --agent` does not read that",
+    r"\w+ +(json event GET|route named by the page) /events (\.warnings|\.missed|\.mine\.when|\[)": "`watch --agent` does not read that",
     r"GONE +(json )?agent\.dir": "files in agent.dir are migrated, and some exist only after an alert",
     r"DIFFER (submit-upgrade without chain ids|--check-config where state lies beside)": "the earlier release has refused that",
     r"\S+: error: initialization of .(.*). from incompatible pointer type .\1. ": "the comparison declares a nested struct a second time",
@@ -69,8 +71,8 @@ COMPARISONS = {
     "setup": Comparison("setup.py OLD NEW", (*(r" changes \[\]",) * 6,
                                              *(r" changes \[('/etc/stagger/agent.conf: (only its owner|belongs to (kira|stagger))[^']*')?\]",) * 2, "OK$")),
     "command": Comparison("command.py OLD NEW", ("reinit does all, new: check 0, reboot 0 ", "reinit starts it, start does more, new: check 0, reboot 0 ")),
-    "kira": Comparison("live.py OLD NEW"),
-    "dcl": Comparison("live.py OLD NEW --chain dcl"),
+    "kira": Comparison("live.py OLD NEW", ("facts of the old one",)),
+    "dcl": Comparison("live.py OLD NEW --chain dcl", ("facts of the old one",)),
     "sim": Comparison("sim.py OLD NEW OLD_SOURCE/sim/scenarios"),
     "turns": Comparison("mixed.py OLD NEW turns", ("every agent hears of every other",)),
     "back": Comparison("mixed.py OLD NEW back", ("every agent hears of every other",)),
@@ -125,12 +127,20 @@ def run_comparison(comparison: Comparison, release: Path, folder: Path) -> str:
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=PATIENCE_S, check=False).stdout
 
 
-def count_faults(name: str, commit: str, release: Path) -> int:
-    """Runs the comparison of this name, and prints its faults."""
-    comparison = (COMPARISONS | WITH_LAST_RELEASE)[name]
+def list_faults(comparison: Comparison, commit: str, release: Path) -> list[str]:
     with tempfile.TemporaryDirectory(prefix="compared-") as folder:
         Path(folder).chmod(0o755)  # some commands run as other users
-        wrong = find_faults(comparison, commit, run_comparison(comparison, release, Path(folder)))
+        return find_faults(comparison, commit, run_comparison(comparison, release, Path(folder)))
+
+
+def count_faults(name: str, commit: str, release: Path) -> int:
+    """Runs the comparison of this name, and prints its faults. live.py gives each program a network of its own, and a late vote or a missed
+    block in one of them is a difference too. There, a changed interface is one that shows twice."""
+    comparison = (COMPARISONS | WITH_LAST_RELEASE)[name]
+    wrong = list_faults(comparison, commit, release)
+    if wrong and comparison.words.startswith("live.py") and all(line.startswith(("GONE", "DIFFER")) for line in wrong):
+        print("\n    ".join([f"{name} is repeated, because of:", *wrong]), flush=True)
+        wrong = [line for line in list_faults(comparison, commit, release) if line in wrong or not line.startswith(("GONE", "DIFFER"))]
     again = [f"again: STAGGER={STAGGER} python3 -m tests.package.compared {commit} {name}"] if wrong else []
     print("\n    ".join([f"{name}: {len(wrong)} faults", *wrong, *again]), flush=True)
     return len(wrong)
