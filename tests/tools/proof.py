@@ -116,7 +116,8 @@ nothing: one or two new stories in a hundred fail. Where the last column is empt
 
 `host_search` explores the pure
 decisions about a start, about a spare with the key and about a new version, and notices all {host} broken variants of them. For `no-more-rights`,
-`tests/cli/test_root_rights.py` also types every command as root in a hostile home.
+`tests/cli/test_root_rights.py` also types every command as root in a hostile home. `life_search` runs the table of a version's life with the owner of the
+node, on a host for each driver, and notices {life} broken variants.
 
 |invariant|checked in the chaos test by|which catches|
 |---|---|---|
@@ -184,7 +185,8 @@ def page():
                     f"`{places[name]}()`" if name in places else "", ", ".join(small[name]))
     text += OPEN.format(open=(SOURCE / "tests" / "mutations" / "variants.txt").read_text().count("\n    by open\n"))
     text += GROUP.format(names=list_group_variants())
-    text += HOST.format(host=(SOURCE / "tests" / "mutations" / "variants.txt").read_text().count("\n    by host\n"))
+    listed = (SOURCE / "tests" / "mutations" / "variants.txt").read_text()
+    text += HOST.format(host=listed.count("\n    by host\n"), life=listed.count("\n    by life\n"))
     text += "".join(list_host_rows())
     text += RESULTS + "".join(list_result_rows())
     text += RUNS.format(runs=sum(count for count, _ in runs.values()))
