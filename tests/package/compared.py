@@ -41,7 +41,7 @@ LATER_STANDS = {
 }
 NO_INTERFACE = {
     r"DIFFER streams (run --check-config|turns\b.*): \['out (-|err)'\] -> \['out (-|err)'\]": "notes for people, next to an unchanged answer",
-    r"\w+ +(json event GET|route named by the page) /events (\.warnings|\.missed|\.mine\.when|\[)": "`watch --agent` does not read that",
+    r"\w+ +(json event GET|route named by the page) /events (\.warnings|\.missed|\.mine\.when|\[)": "`watch --agent` does not need that",
     r"GONE +(json )?agent\.dir": "files in agent.dir are migrated, and some exist only after an alert",
     r"DIFFER (submit-upgrade without chain ids|--check-config where state lies beside)": "the earlier release has refused that",
     r"\S+: error: initialization of .(.*). from incompatible pointer type .\1. ": "the comparison declares a nested struct a second time",
