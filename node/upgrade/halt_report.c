@@ -345,7 +345,8 @@ static const char *describe_ladder_state(enum ladder_state state)
 }
 
 /* Writes a warning if the agents could not return from a failed upgrade, or only just. Once enough
- * hosts are ready for it to begin, the others no longer count. */
+ * hosts are ready for it to begin, the others no longer count. Remote signers replace a text about missing
+ * agents, which counts those hosts as able to return. */
 static void describe_return(const struct halt *halt, const struct halt_power *count, char *text,
                             size_t size)
 {
@@ -357,7 +358,7 @@ static void describe_return(const struct halt *halt, const struct halt_power *co
                  "if the upgrade fails, the agents cannot bring the network back: validators with "
                  "%" PRId64 " voting power have a remote signer, and must return by hand",
                  bound);
-    else if (able == count->needed && count->total > 1)
+    else if (!*text && able == count->needed && count->total > 1)
         snprintf(text, size,
                  "if the upgrade fails, the agents can bring the network back, but only if all of "
                  "them are running");
@@ -381,7 +382,7 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
     }
     if (find_wait(halt, &wait))
         ladder_sentence(&wait.say, waiting, sizeof waiting);
-    else if (halt_is_planned(halt))
+    if (halt_is_planned(halt))
         describe_return(halt, &count, waiting, sizeof waiting);
     if (halt->voters.roll.count > 1 && !agent_is_follower(halt->agent))
         snprintf(network, sizeof network,
