@@ -505,7 +505,10 @@ def dies_without_supervisor(world: World) -> None:
     node.mkdir()
     new = world.program_of(0, "v0.4.14")
     new.write_text(new.read_text().replace("exec ", '[ "$1" = start ] && (sleep 6; kill -9 $$) &\nexec ', 1))
-    (node / "start").write_text(f"cd {node}\nsetsid $(cat program) start --home {home} >>log 2>&1 &\necho $! >pid\n")
+    # The agent also runs `start` for a node that has not answered yet, and `stop` must not lose that node's id.
+    (node / "start").write_text(f"cd {node}\ntest -e /proc/$(cat pid)/exe && exit\n"
+                                f"setsid $(cat program) start --home {home} >>log 2>&1 &\necho $! >pid\n")
+    (node / "pid").touch()
     (node / "stop").write_text(f"kill $(cat {node}/pid)\nwhile kill -0 $(cat {node}/pid); do sleep 0.1; done\n")
     (node / "new").write_text(f"echo {new} >{node}/program\n")
     (node / "old").write_text(f"echo {world.program_of(0)} >{node}/program\n")
