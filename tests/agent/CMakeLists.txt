@@ -37,6 +37,7 @@ stagger_pytest(test_agent_errors long 1800 test_agent_errors.py EXCEPT Clock ON_
 stagger_pytest(test_agent_wrong_clock long 300 test_agent_errors.py ONLY Clock PROPERTIES RUN_SERIAL ON)
 stagger_pytest(test_agent_life long 1800 test_agent_life.py ON_CLOCK)
 stagger_script(test_fault_recovery long 1800 TOOLS systemd_standin PROPERTIES COST 300)
+stagger_script(test_fault_recovery_nodes long 1800 ON_CLOCK)
 stagger_script(test_fault_recovery_all sweep 3600 TOOLS systemd_standin)
 
 # --- upgrades ---

@@ -107,7 +107,7 @@ class Case(NamedTuple):
     killed: bool
 
     def __str__(self):
-        where = "" if self.call in HANDS else f" at {'every node' if self.everywhere else 'our node'}"
+        where = " at the driver" if self.call in HANDS else f" at {'every node' if self.everywhere else 'our node'}"
         return f"seed {self.seed}: {self.chain}, {self.call} {self.habit}{where}{', agent killed' if self.killed else ''}"
 
 
@@ -136,6 +136,9 @@ class Lane(threading.Thread):
 
     def run(self):
         with Node(self.net.urls[self.number]) as own, Node(self.net.urls[LANES + self.number]) as other:
+            # Each new agent reads all blocks. The proxies would make that slow, and the chain would grow further in that time.
+            direct = {"chain.node": self.net.urls[self.number], "chain.others": self.net.urls[LANES + self.number]}
+            proxied = {"chain.node": own.here, "chain.others": other.here}
             while True:
                 try:
                     case = self.cases.get_nowait()
@@ -144,7 +147,7 @@ class Lane(threading.Thread):
                 nodes = (own, other) if case.everywhere else (own,)
                 with HANDS[case.call](self.net, self.number) if case.call in HANDS else Nodes(
                         self.net, self.number, nodes) as spoilt:
-                    self.judge(case, spoilt, {"chain.node": own.here, "chain.others": other.here, **spoilt.settings})
+                    self.judge(case, spoilt, {**(direct if case.call in HANDS else proxied), **spoilt.settings})
                 for node in (own, other):
                     node.turn("", "")
                 if not self.in_set():

@@ -7,7 +7,8 @@ SCRIPTS = {
     "test_chain_driver_network": "tests.agent.test_chain_driver",
     "test_submit_network": "tests.agent.test_submit",
     "gossip_hostile": "tests.agent.gossip_hostile",
-    "test_fault_recovery": "tests.agent.fault_recovery 1",
+    "test_fault_recovery": "tests.agent.fault_recovery --only driver 1",
+    "test_fault_recovery_nodes": "tests.agent.fault_recovery --only node 1",
     "test_fault_recovery_all": "tests.agent.fault_recovery",
 }
 
