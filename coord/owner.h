@@ -41,7 +41,7 @@ enum owner_goal {
     WANT_INSTALL,
     WANT_RESTORE,
     WANT_START,
-    WANT_RESTART, /* both as one change; the agent asks for WANT_STOP instead */
+    WANT_RESTART, /* a stop and a start; the agent asks for WANT_STOP instead */
     WANT_SWITCH,  /* to the version of an upgrade at a height */
     WANT_RELOAD,  /* the setting is written while the node is down */
     WANT_BUILD,   /* the attempt's data and genesis, next to the node's */

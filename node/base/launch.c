@@ -64,7 +64,7 @@ bool launch_starts_node(const char *line)
 }
 
 /* Some programs with a `start` subcommand only start a node as a different process. Those that change the user look like one if a flag
- * comes before the command, and would lend root's credit to that user's options. */
+ * comes before the command, and that user's options would be believed because root runs them. */
 bool launch_is_node(const char *line)
 {
     static const char *const starters[] = {"scaller",   "cosmovisor", "docker",  "podman",

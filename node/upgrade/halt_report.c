@@ -345,8 +345,8 @@ static const char *describe_ladder_state(enum ladder_state state)
 }
 
 /* Writes a warning if the agents could not return from a failed upgrade, or only just. Once enough
- * hosts are ready for it to begin, the others no longer count. Remote signers replace a text about missing
- * agents, which counts those hosts as able to return. */
+ * hosts are ready for it to begin, the others no longer count. The warning about remote signers replaces
+ * one about missing agents in `text`, which counts those hosts as able to return. */
 static void describe_return(const struct halt *halt, const struct halt_power *count, char *text,
                             size_t size)
 {
