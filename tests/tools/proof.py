@@ -125,7 +125,7 @@ node, on a host for each driver, and notices {life} broken variants.
 RESULTS = """
 ## What was run
 
-Each row is the latest run of its command. A commit after it has not been checked by that run. The searches of the rule, of groups and of the host's
+Each row is the latest run of its command that has reached its end. A commit after it has not been checked by that run. The searches of the rule, of groups and of the host's
 decisions are exhaustive within their bounds; the simulator, the chaos test and all tests with real nodes only take samples.
 
 |command|commit|exit status|figures|minutes|processor|
@@ -159,7 +159,7 @@ def list_host_rows():
 
 def list_result_rows():
     results = json.loads((SOURCE / "tests" / "data" / "results.json").read_text())
-    return [row(f"`{command}`", one["commit"], str(one["status"]), "; ".join(one["figures"]), str(one["minutes"]), one["processor"])
+    return [row(f"`{command}`".replace("|", "\\|"), one["commit"], str(one["status"]), "; ".join(one["figures"]), str(one["minutes"]), one["processor"])
             for command, one in results.items()]
 
 
