@@ -360,7 +360,10 @@ static struct agent_reason find_blocker_besides_group(const struct agent *agent,
         return explain_step_delay(agent);
     if (agent->core.memory.errand == ERRAND_REBOOT && coord_between_turns(state) &&
         guard_bars_restart(agent)) {
-        const struct advice key = status_advise_on_key(agent);
+        const struct advice key = {
+            .text =
+                "the node could not be started again: find out who signs with its key, and then run `stagger unpause`",
+            .remedy = SHELL_LINE("stagger", "unpause")};
         return make_reason_from_advice("signs-elsewhere", true, &key);
     }
     if (agent_is_follower(agent))

@@ -2,7 +2,6 @@
  * test_agent_store.c. They have separate tests. */
 #include "node/agent/restart.h"
 #include "node/guard/guard.h"
-#include "node/status/status.h"
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/target.h"
 #include "node/upgrade/steps.h"
@@ -211,10 +210,4 @@ bool guard_does_second_signer_run(const struct agent *a)
 {
     (void)a;
     return false;
-}
-
-struct advice status_advise_on_key(const struct agent *a)
-{
-    (void)a;
-    return (struct advice){.text = ""};
 }

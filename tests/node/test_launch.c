@@ -17,7 +17,7 @@ static void node_command_lines_are_recognized(void **state)
     } lines[] = {
         {"sekaid start --home /sekai", true, true},
         {"/opt/x/cosmovisor/current/bin/dcld  start", true, true},
-        {"/usr/bin/setpriv --reuid=7 --clear-groups /home/guest/sekaid start", true, false},
+        {"/usr/bin/setpriv --reuid=7 --clear-groups /opt/sekaid start", true, false},
         {"runuser --user guest -- sekaid start", true, false},
         {"cometbft node --home /x", true, true},
         {"sekaid --home /sekai start", true, true},
