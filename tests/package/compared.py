@@ -23,8 +23,8 @@ from tests.support.releases import LAST_RELEASE, build_release, find_release_sou
 COMPARE = SHARED / "released" / "compare"
 PATIENCE_S = 3600
 AT_ONCE = 3  # comparisons, which mostly wait
-FAULT = re.compile(r"GONE |DIFFER |REFUSED NOW|MEANS ELSE|DEFAULT |ORDER |JUDGE:|HEARD:|VALUE enum \w+(?<!_COUNT) |\S+: error: |.*undefined reference|"
-                   r".*DATA DIFFER|Traceback|[\w.]+(Error|Expired): ")
+FAULT = re.compile(r"GONE |DIFFER |REFUSED NOW|MEANS ELSE|DEFAULT |ORDER |JUDGE:|HEARD:|VALUE enum \w+(?<!_COUNT) |\S+: (fatal )?error: |"
+                   r".*undefined reference|.*DATA DIFFER|Traceback|[\w.]+(Error|Expired): ")
 ANSWER = r"\w+ +(json|status|streams)"  # how a line about a command begins
 # Where two releases contradict each other. None of these is accepted in a comparison with the last release.
 LATER_STANDS = {

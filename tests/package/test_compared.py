@@ -21,6 +21,7 @@ def test_a_contradiction_between_releases_excuses_no_change_since_the_last(line)
     "GONE   json upgrade status --json (a plan) .name ['str']", "GONE   json reboot --wait --json .state ['str']",
     "DIFFER status tx vote --json: ['0'] -> ['2']", "DIFFER status status --check (a plan): ['0'] -> ['4']",
     "DIFFER streams turns --json: ['out -'] -> ['- err']", "VALUE enum WANT_SWITCH 6 -> 5", "every.c:675:43: error: 'WANT_RESTART' undeclared",
+    "every.c:3:10: fatal error: coord/view.h: No such file or directory",
     "every.c:9:1: error: initialization of 'int *' from incompatible pointer type 'long *' [-Werror]",
     "ORDER struct ladder: ['beyond', 'more'] stands between the fields of before"])
 def test_any_other_difference_is_a_fault(line):
