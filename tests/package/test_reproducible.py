@@ -23,7 +23,7 @@ def build_and_hash_packages(folder, *words, **environment):
     plain = {name: value for name, value in os.environ.items() if name in ("PATH", "MIRROR")}
 
     def run_in_clone(*command):
-        done = subprocess.run([*words, *command], cwd=tree, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+        done = subprocess.run(["nice", *words, *command], cwd=tree, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                               env={**plain, "HOME": str(home), **environment}, check=False)
         assert done.returncode == 0, done.stdout[-3000:]
     later = ["faketime", "-f", "+37d"] if words and shutil.which("faketime") else []

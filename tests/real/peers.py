@@ -23,15 +23,16 @@ from pathlib import Path
 MODULES = Path(__file__).resolve().parent / "peers"
 SKIP = 77
 TRIES = 3  # at fetching modules
-UNLOCKED = "-ldflags=-checklinkname=0"  # bytedance/sonic of that time links to names Go has since locked
+UNLOCKED = "-checklinkname=0"  # bytedance/sonic of that time links to names Go has since locked
 SDK_VERSION = "-X github.com/cosmos/cosmos-sdk/version.Version"  # what /abci_info and `version` say
-NO_DWARF = "-gcflags=all=-dwarf=false"  # with -s -w for the linker, the large programs build faster and are half the size
-FLAGS = {"sekaid": [UNLOCKED], "simd-0.45": [f"{UNLOCKED} {SDK_VERSION}=0.45.16"],
-         "simd-0.46": [f"{UNLOCKED} {SDK_VERSION}=0.46.16"], "simd-0.47": [f"{UNLOCKED} {SDK_VERSION}=0.47.13"],
-         "simd-0.50": [f"-ldflags={SDK_VERSION}=0.50.9"], "simd-0.50-late": [f"-ldflags={SDK_VERSION}=0.50.10"],
-         "gaiad": [NO_DWARF, f"-ldflags=-s -w {SDK_VERSION}=v25.1.1"], "wasmd": [NO_DWARF, f"-ldflags=-s -w {SDK_VERSION}=0.70.4"]}
+NO_DWARF = "-gcflags=all=-dwarf=false"  # with -s -w for the linker, the programs build faster and are half the size
+LINKER_FLAGS = {"sekaid": UNLOCKED, "simd-0.45": f"{UNLOCKED} {SDK_VERSION}=0.45.16",
+                "simd-0.46": f"{UNLOCKED} {SDK_VERSION}=0.46.16", "simd-0.47": f"{UNLOCKED} {SDK_VERSION}=0.47.13",
+                "simd-0.50": f"{SDK_VERSION}=0.50.9", "simd-0.50-late": f"{SDK_VERSION}=0.50.10",
+                "gaiad": f"{SDK_VERSION}=v25.1.1", "wasmd": f"{SDK_VERSION}=0.70.4"}
 WITH_CGO = {"gaiad", "wasmd"}  # They load libwasmvm from Go's module cache, by an rpath.
-GO = {**os.environ, "GOTOOLCHAIN": "local", "GOFLAGS": "-mod=readonly -buildvcs=false -trimpath", "CGO_ENABLED": "0"}
+# The compiler spends much of its time on garbage, unless it is allowed more memory.
+GO = {"GOGC": "400", **os.environ, "GOTOOLCHAIN": "local", "GOFLAGS": "-mod=readonly -buildvcs=false -trimpath", "CGO_ENABLED": "0"}
 
 
 # Programs of which another one differs in a line: {name: (of which, its module, file, the line, what follows it or, if it begins alike, replaces it)}
@@ -86,7 +87,7 @@ class Peer:
         return hashlib.sha256(b"\0".join([*parts, how.encode()])).hexdigest()
 
     def flags(self):
-        return FLAGS.get(self.module.name)
+        return [NO_DWARF, f"-ldflags=-s -w {LINKER_FLAGS.get(self.module.name, '')}"]
 
     def is_built(self):
         return self.path.exists() and self.stamp.exists() and self.stamp.read_text() == self.made_of()
@@ -126,7 +127,7 @@ class Peer:
         source, package = self.changed(scratch) if self.change else [], self.package
         if self.name in VARIANTS:
             source, package = self.write_overlay(scratch), "./variant"
-        subprocess.run(["nice", "go", "build", *source, *(self.flags() or []), "-o", str(program), package], cwd=self.module,
+        subprocess.run(["nice", "go", "build", *source, *self.flags(), "-o", str(program), package], cwd=self.module,
                        env={**GO, "CGO_ENABLED": str(int(self.module.name in WITH_CGO))}, check=True)
 
     def locate(self, package):

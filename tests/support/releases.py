@@ -12,9 +12,10 @@ PACKAGE_OPTIONS = ("-DSTAGGER_PORTABLE=ON", "-DCMAKE_INSTALL_PREFIX=/usr")
 
 
 def run_quietly(folder: Path, *words: str) -> None:
-    """Runs a step of a build. A compiler cache sees paths relative to the folder, so other clones can share its results."""
+    """Runs a step of a build. A compiler cache sees paths relative to the folder, so other clones can share its results. The
+    step has a low priority, since the nodes of other tests would miss blocks."""
     environment = os.environ | {"CCACHE_BASEDIR": str(folder), "CCACHE_NOHASHDIR": "1"}
-    done = subprocess.run(words, cwd=folder, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    done = subprocess.run(["nice", *words], cwd=folder, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     if done.returncode:
         raise RuntimeError(f"`{' '.join(words)}` has failed in {folder}:\n{done.stdout[-3000:]}")
 
