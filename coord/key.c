@@ -32,6 +32,19 @@ bool key_delays_start(const struct key_sight *sight, int64_t waited_ms, int64_t 
     return sight->is_answer_due && waited_ms < KEY_WAIT_MS;
 }
 
+int64_t key_measure_doubt_ms(const struct key_sight *sight, int64_t since_ms, int64_t now_ms)
+{
+    if (sight->signed_ms > since_ms)
+        return now_ms - sight->signed_ms;
+    return sight->is_signing_now ? now_ms - since_ms : -1;
+}
+
+/* The node's own last vote can be seen until the first wait ends, so only a second whole wait proves more. */
+bool key_keeps_signing(const struct key_sight *sight, int64_t since_ms)
+{
+    return sight->is_signing_now && sight->signed_ms - since_ms > 2 * KEY_FIRST_WAIT_MS;
+}
+
 enum key_release key_judge_release(const struct key_sight *sight, bool is_forced)
 {
     if (sight->has_twin)

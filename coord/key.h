@@ -10,6 +10,8 @@
  *   K1 what was seen stays until the operator acts. Silence starts nothing, since a spare that only restarts is silent too.
  *   K2 the operator's word counts after KEY_QUIET_BLOCKS without that signature. If no blocks can be seen, it needs force.
  *   K3 without evidence the node starts, after a short wait for the nodes that could have some.
+ *   K4 a key that keeps signing needs no start, whoever makes the signatures. If no signing state shows who does, each new signature
+ *      begins that wait again. In the end the start is barred until the operator acts, and no node is stopped.
  */
 #ifndef STAGGER_COORD_KEY_H
 #define STAGGER_COORD_KEY_H
@@ -58,12 +60,19 @@ struct key_sight {
     bool has_twin;        /* a member of the group runs with this key */
     bool sees_new_blocks; /* the chain moves, */
     uint32_t quiet;       /* and so many of its latest blocks have no foreign signature */
+    int64_t
+        signed_ms; /* when the key was last seen in a new block, by a clock that never steps; 0: never */
 };
 
 /* Returns whether a start has to wait for evidence. It has waited for `waited_ms`. `doubt_ms` is for how long the key's latest signatures
  * could be anyone's, or negative: a host on which the agent has not seen the node run can be a copy whose original has signed nothing new
  * yet, and without a signing state only the next blocks tell. */
 bool key_delays_start(const struct key_sight *sight, int64_t waited_ms, int64_t doubt_ms);
+
+/* Returns the `doubt_ms` of a start that has waited from `since_ms` until `now_ms`, if no signing state shows what the node has signed. */
+int64_t key_measure_doubt_ms(const struct key_sight *sight, int64_t since_ms, int64_t now_ms);
+/* Returns whether the key has kept signing for so long after `since_ms` that such a start is barred (K4). */
+bool key_keeps_signing(const struct key_sight *sight, int64_t since_ms);
 
 enum key_release {
     KEY_RELEASED,

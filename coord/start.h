@@ -49,7 +49,7 @@ struct start_facts {
     struct signing_facts signing;
     bool signs_elsewhere; /* its local key has, and the operator has not released the node since */
     bool awaits_evidence; /* other nodes are being asked about that */
-    /* Its key has signed while its signing state stood still, and the operator has not released the node since. */
+    /* Its key has signed while its signing state stood still or could not be seen, and the operator has not released the node since. */
     bool has_left_its_state;
 };
 

@@ -147,17 +147,21 @@ static void judge_history(struct agent *agent)
         key->evidence.signature = foreign;
 }
 
+void key_bar_starts(struct agent *agent)
+{
+    agent->guard.key.is_in_doubt = agent->guard.key.is_unsaved = true;
+    agent->log.urgent++;
+}
+
 /* Bars the next start if the node that the agent runs has left its signing state, which it used before. Either it has a different home
  * now, or a different host makes its signatures. */
 static void judge_unused_file(struct agent *agent)
 {
     struct guard_key *key = &agent->guard.key;
     key_identify(agent);
-    if (!key->is_local || !runtime_driver(agent->settings)->is_parent ||
-        !agent->guard.signing.has_risen || key->is_path_new)
-        return;
-    key->is_in_doubt = true;
-    agent->log.urgent++;
+    if (key->is_local && runtime_driver(agent->settings)->is_parent &&
+        agent->guard.signing.has_risen && !key->is_path_new)
+        key_bar_starts(agent);
 }
 
 void key_end_reading(struct agent *agent, const struct key_reading *reading)

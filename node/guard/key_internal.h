@@ -19,6 +19,8 @@ bool key_identify(struct agent *agent);
 bool key_is_node_current(const struct agent *agent);
 /* Begins the rounds with the sources that are due. */
 void key_ask_sources(struct agent *agent);
+/* Bars the node's starts until the operator releases the key. A node that runs is left alone. */
+void key_bar_starts(struct agent *agent);
 /* Adds the reading to the history in place of one in progress, and acts on the verdict. */
 void key_end_reading(struct agent *agent, const struct key_reading *reading);
 

@@ -27,6 +27,9 @@ struct source_memory {
     uint64_t read_from, read_to; /* the first and the latest complete commit that was searched */
     uint64_t searched_to;        /* that latest one, when a round last ended */
     uint64_t signed_at;          /* the latest commit with the key's address */
+    int64_t signed_ms;           /* when it last rose in a recent block */
+    /* It was one of the last two when a round last ended. In a round, the head is known before the commits below it. */
+    bool was_signing;
 };
 
 struct source {
@@ -94,6 +97,8 @@ static void end_round(struct source *source, bool has_answered)
     source->called = NULL;
     source->seen.has_answered = has_answered;
     source->seen.searched_to = source->seen.read_to;
+    source->seen.was_signing =
+        source->seen.signed_at > 0 && source->seen.signed_at + 1 >= source->seen.head;
     source->seen.finished_ms = zclock_mono();
     source->scan->config.round_ended(source->scan->config.owner);
 }
@@ -237,13 +242,22 @@ static void on_validators(void *owner, const struct rpc_answer *answer)
         end_round(source, false);
 }
 
+static bool is_head_recent(const struct source *source)
+{
+    return source_is_block_recent(source->seen.head_time, (struct instant){zclock_time()},
+                                  source->scan->wish.pace_ms);
+}
+
 static void search_commit(struct source *source)
 {
     const struct key_scan *scan = source->scan;
     uint64_t height = (uint64_t)source->commit.height;
     bool has_vote = find_vote(scan, &source->commit, &source->index);
-    if (has_vote && height > source->seen.signed_at)
+    if (has_vote && height > source->seen.signed_at) {
         source->seen.signed_at = height;
+        if (is_head_recent(source))
+            source->seen.signed_ms = zclock_mono();
+    }
     if (!has_vote ||
         !key_is_in_question(scan->config.history, read_signature(&source->commit, source->index)))
         continue_with_next_commit(source);
@@ -429,10 +443,7 @@ static void add_witness(const struct source *source, uint64_t foreign_at, struct
     const struct source_memory *seen = &source->seen;
     uint32_t quiet = count_quiet_blocks(seen, foreign_at);
     sight->has_answer = true;
-    sight->is_signing_now |=
-        seen->signed_at > 0 && seen->signed_at + 1 >= seen->head &&
-        source_is_block_recent(seen->head_time, (struct instant){zclock_time()},
-                               source->scan->wish.pace_ms);
+    sight->is_signing_now |= seen->was_signing && is_head_recent(source);
     if (!shows_new_blocks(source))
         return;
     sight->sees_new_blocks = true;
@@ -457,6 +468,8 @@ struct key_sight key_scan_summarize(const struct key_scan *scan, uint64_t foreig
             source->called && !is_fresh && zclock_mono() - seen->asked_ms < KEY_WAIT_MS;
         sight.is_unasked |= seen->finished_ms == 0;
         sight.has_twin |= seen->is_twin;
+        if (seen->signed_ms > sight.signed_ms)
+            sight.signed_ms = seen->signed_ms;
         if (!seen->has_answered || !source_is_witness(&all, i))
             continue;
         add_witness(source, foreign_at, &sight);

@@ -16,8 +16,23 @@ static int64_t measure_doubt_ms(const struct agent *agent, const struct key_sigh
         return -1;
     if (!has_run && now_ms - key->opened_ms < KEY_FIRST_WAIT_MS)
         return now_ms - key->opened_ms;
-    return sight->is_signing_now && !key_knows_state(&key->history) ? now_ms - key->gate_since_ms
-                                                                    : -1;
+    return key_knows_state(&key->history) ? -1
+                                          : key_measure_doubt_ms(sight, key->gate_since_ms, now_ms);
+}
+
+/* Asks the sources, and returns whether the start has to wait for them. Bars it if the key keeps signing in that time. */
+static bool await_evidence(struct agent *agent)
+{
+    struct guard_key *key = &agent->guard.key;
+    int64_t now_ms = zclock_mono();
+    if (key->hastes_until_ms < now_ms + GATE_GAP_MS)
+        key->hastes_until_ms = now_ms + GATE_GAP_MS;
+    key_ask_sources(agent);
+    const struct key_sight sight = guard_get_key_sight(agent);
+    int64_t doubt_ms = measure_doubt_ms(agent, &sight);
+    if (doubt_ms >= 0 && key_keeps_signing(&sight, key->gate_since_ms))
+        key_bar_starts(agent);
+    return key_delays_start(&sight, now_ms - key->gate_since_ms, doubt_ms);
 }
 
 void guard_add_key_facts(struct agent *agent, struct start_facts *facts)
@@ -32,16 +47,10 @@ void guard_add_key_facts(struct agent *agent, struct start_facts *facts)
     if (!is_same_start)
         key->gate_since_ms = now_ms;
     key->gate_asked_ms = now_ms;
+    if (key->is_local && !guard_awaits_key_release(agent) && !key_is_node_current(agent))
+        facts->awaits_evidence = await_evidence(agent);
     facts->signs_elsewhere = guard_signs_elsewhere(agent);
     facts->has_left_its_state = key->is_local && key->is_in_doubt;
-    if (!key->is_local || guard_awaits_key_release(agent) || key_is_node_current(agent))
-        return;
-    if (key->hastes_until_ms < now_ms + GATE_GAP_MS)
-        key->hastes_until_ms = now_ms + GATE_GAP_MS;
-    key_ask_sources(agent);
-    const struct key_sight sight = guard_get_key_sight(agent);
-    facts->awaits_evidence =
-        key_delays_start(&sight, now_ms - key->gate_since_ms, measure_doubt_ms(agent, &sight));
 }
 
 void guard_note_key_start(struct agent *agent)

@@ -22,7 +22,7 @@ static const char *const sentences[] = {
     [START_NOT_YET] = "it would exit, because of its double_sign_check_height",
     [START_NOT_AS_SECOND_SIGNER] = "its key has signed on a different host",
     [START_NOT_BEFORE_EVIDENCE] = "other nodes are asked whether its key signs on a different host",
-    [START_NOT_WITH_LEFT_STATE] = "its key has signed while its signing state stood still",
+    [START_NOT_WITH_LEFT_STATE] = "its key has signed, and no signing state shows that it did",
 };
 
 /* Sets in `facts` whether the databases are in use, a restore is unfinished, or the halt height is

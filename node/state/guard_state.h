@@ -116,7 +116,7 @@ struct key_evidence {
 struct guard_key {
     /* These are stored, and so is a part of the history. */
     struct key_evidence evidence;
-    bool is_in_doubt; /* the file that the node used has stood still while the key signed */
+    bool is_in_doubt; /* the key has signed, and no signing state shows that the node did */
     bool is_unsaved;
     struct key_history history;
     struct key_note saved_note; /* as key-note.json has it; all zero: there is no such file */

@@ -7,11 +7,24 @@
 #include "node/status/status.h"
 #include "proto/base/shown.h"
 
-/* Explains that the key signs while the node's signing state stands still. */
+/* Explains that the key has kept signing while a start waited, on a host where the agent sees no signing state. */
+static struct advice explain_unseen_state(void)
+{
+    return (struct advice){
+        .text =
+            "its key has signed while its node seemed to be down: either that node does not answer at "
+            "chain.node, or a different host signs. Fix that, and then run `stagger unpause`. If the nodes share a "
+            "remote signer, set runtime.signs_on = yes instead, and restart the agent",
+        .remedy = SHELL_LINE("stagger", "unpause")};
+}
+
+/* Explains that the key signs while the node's signing state stands still, or cannot be seen. */
 static struct advice explain_unused_file(const struct agent *agent)
 {
     const struct guard_key *key = &agent->guard.key;
     struct advice advice = {.text = ""};
+    if (key->is_in_doubt && !key->history.latest.has_file && !key->history.is_file_unused)
+        return explain_unseen_state();
     if (key->is_in_doubt)
         advice.remedy = SHELL_LINE("stagger", "unpause");
     text_fit(advice.text, sizeof advice.text,

@@ -381,6 +381,20 @@ class Commands(Case):
         self.net.next_blocks(20, 1)
         self.assertNotIn("a different host signs", self.agent.log())
 
+    def test_without_a_home_a_key_that_keeps_signing_bars_the_start(self):
+        self.agent.kill()
+        self.net.node("stop", 0)
+        self.spare.start()
+        self.agent.write(process__home=None, process__backups=None, command__health="false")
+        self.agent.start()
+        self.assertIn("runtime.signs_on", self.await_alarm("while its node seemed to be down")["text"])
+        self.spare.stop()
+        self.world.change(command__health=None)
+        self.await_alarm("while its node seemed to be down")
+        self.assert_stays_down(0)
+        self.assertEqual(self.agent.command("unpause")[0], 0)
+        self.await_signing()
+
     def test_a_node_that_an_installation_starts_is_stopped_during_it(self):
         began, ends = self.net.home / "began", self.net.home / "ends"
         self.world.change(command__reinit=f"sh -c 'touch {began}; until test -e {ends}; do sleep 0.2; done'")

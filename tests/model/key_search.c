@@ -150,6 +150,33 @@ static void check_delays(const struct key_world *world, const struct key_sight *
                           "a copy of the host starts before its original has signed again");
 }
 
+/* Plays a start that waits without a signing state, while a signature is seen each second up to `last_ms`, and one answer in three is
+ * lost. Returns when the wait ends, or -1 if the start is barred. */
+static int64_t wait_without_state(int64_t last_ms)
+{
+    const int64_t since_ms = 1;
+    for (int64_t now_ms = 1000;; now_ms += 1000) {
+        bool has_answer = now_ms % 3000 != 0;
+        const struct key_sight sight = {.has_sources = true,
+                                        .has_answer = has_answer,
+                                        .is_signing_now = has_answer,
+                                        .signed_ms = now_ms < last_ms ? now_ms : last_ms};
+        if (key_keeps_signing(&sight, since_ms))
+            return -1;
+        if (!key_delays_start(&sight, now_ms - since_ms,
+                              key_measure_doubt_ms(&sight, since_ms, now_ms)))
+            return now_ms;
+    }
+}
+
+static void check_waits_without_state(void)
+{
+    require_invariant(wait_without_state(3 * KEY_FIRST_WAIT_MS) == -1, "one-signer",
+                      "a start outwaits a spare that keeps signing");
+    require_invariant(wait_without_state(KEY_FIRST_WAIT_MS) == 2 * KEY_FIRST_WAIT_MS,
+                      "never-jailed", "the node's own last vote before a halt keeps it down");
+}
+
 /* Asks the start gate. A node that starts catches up and signs a block before the agent reads the last blocks from it. */
 static void try_start(struct key_world *world)
 {
@@ -271,6 +298,7 @@ static void search_events(const struct key_world *world, int events)
 
 uint64_t key_search_run(int events)
 {
+    check_waits_without_state();
     for (unsigned drawn = 0; drawn < 2 * OUTLOOK_COUNT; drawn++) {
         struct key_world world = {.outlook = (enum outlook)(drawn / 2),
                                   .is_file_unused = drawn % 2,
