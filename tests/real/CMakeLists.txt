@@ -20,7 +20,8 @@ endif()
 stagger_script(real_peers real 7200 PROPERTIES FIXTURES_SETUP peers)
 
 # tests/tools/resume.py runs as many of them at once as the processors have room for. Those with the highest limit of time start first.
-set(with_peers PROPERTIES FIXTURES_REQUIRED peers)
+# A node gets one processor, whoever starts it. With more, each of Go's many short sleeps would wake a second thread.
+set(with_peers ENV GOMAXPROCS=1 PROPERTIES FIXTURES_REQUIRED peers)
 stagger_pytest(real_network_test real 900 network_test.py ${with_peers})
 stagger_pytest(real_proposals real 900 test_proposals.py ${with_peers})
 stagger_script(real_cometbft real 900 TOOLS feed_tool reply_tool ${with_peers})
@@ -55,4 +56,4 @@ stagger_pytest(real_alarm real 900 test_alarm.py ${with_peers})
 stagger_pytest(real_spare real 1800 test_spare.py ${with_peers})
 stagger_pytest(real_outage real 3600 test_outage.py ${with_peers})
 stagger_pytest(real_genesis real 1800 test_genesis.py ${with_peers}) # ten geneses, each made and started
-stagger_script(real_serf real 600 TOOLS gossip_node ${with_peers} RUN_SERIAL ON) # it measures
+stagger_script(real_serf real 600 TOOLS gossip_node PROPERTIES FIXTURES_REQUIRED peers RUN_SERIAL ON) # it measures

@@ -169,11 +169,10 @@ class RealNet(Devnet):
         return f'--moniker "${{1:-node{number}}}"'
 
     def write_run(self, number):
-        """Whoever runs it stands in the lock, by process and start: what Devnet.pid() reads. With more than one processor, each of Go's
-        many short sleeps would wake a second thread."""
+        """Whoever runs it stands in the lock, by process and start: what Devnet.pid() reads."""
         path = self.home_of(number) / "run"
         path.write_text(f'#!/bin/sh\necho "$$ $(cut -d " " -f 22 /proc/$$/stat)" >"{path.parent}/lock"\n'
-                        f'GOMAXPROCS=1 exec "{self.program}" start --home "{path.parent}" {self.start_options(number)}\n')
+                        f'exec "{self.program}" start --home "{path.parent}" {self.start_options(number)}\n')
         path.chmod(0o700)
 
     def write_conf(self, number):
