@@ -14,7 +14,8 @@
 #include "proto/base/text.h"
 
 #define TICK_MS 1000
-#define PEERS_MS 10000 /* between two lists of peers, outside of the node's window */
+#define PEERS_MS 10000     /* between two lists of peers, outside of the node's window */
+#define LINK_HELD_MS 60000 /* a link that was lost is back once it has lasted so long */
 #define PEER_HEIGHTS_MS 5000
 #define REPLY_MAX ((size_t)64 << 20) /* as it arrives; its kind limits what is kept of it */
 #define REQUEST_ID 1
@@ -300,16 +301,22 @@ static void warn_of_unlisted_role(struct agent_group *group)
               group->list.urls[rule->self].shown);
 }
 
-/* Tells the trial since when this sentry is in sync without the link that it had before its turn. */
+/* Tells the trial since when this sentry is in sync without the link that it had before its turn. A link that keeps breaking is none: a
+ * validator that a sentry turns away dials again at once, and lists it among its peers for a moment each time. */
 static void report_own_link(struct agent_group *group)
 {
     const struct group_watch *rule = &group->rule;
-    int64_t *since_ms = &group->agent->node.unlinked_ms;
-    if (rule->self == GROUP_NOBODY || !rule->members[rule->self].is_cut || group->was_cut ||
-        rule->members[GROUP_OWN].health != GROUP_IN_SYNC)
-        *since_ms = 0;
-    else if (*since_ms == 0)
-        *since_ms = zclock_mono();
+    int64_t now_ms = zclock_mono();
+    group->agent->node.unlinked_ms = 0;
+    if (rule->self == GROUP_NOBODY || group->was_cut ||
+        rule->members[GROUP_OWN].health != GROUP_IN_SYNC) {
+        group->cut_until_ms = 0;
+    } else if (rule->members[rule->self].is_cut) {
+        if (group->cut_until_ms == 0 || now_ms - group->cut_until_ms >= LINK_HELD_MS)
+            group->cut_since_ms = now_ms;
+        group->cut_until_ms = now_ms;
+        group->agent->node.unlinked_ms = group->cut_since_ms;
+    }
 }
 
 static void on_tick(void *owner)

@@ -70,4 +70,5 @@ stagger_pytest(test_planned_work long 900 test_planned_work.py ON_CLOCK)
 # --- groups ---
 
 stagger_pytest(test_group_settings command 120 test_group.py ONLY Settings)
-stagger_pytest(test_group_turns long 2400 test_group.py EXCEPT Settings)
+stagger_pytest(test_group_turns long 2400 test_group.py EXCEPT Settings Links)
+stagger_pytest(test_group_links long 600 test_group.py ONLY Links ON_CLOCK)

@@ -1,5 +1,7 @@
 """Agents of a group on a devnet (coord/GROUP.md): what the settings must be, and that every way of taking a node down obeys the group."""
+import itertools
 import json
+import re
 import signal
 import subprocess
 import tempfile
@@ -227,6 +229,34 @@ class Sentries(Case):
         second = poll(lambda: next((agent for agent in agents if (agent.status()["why"] or {}).get("code") == "group-version"), None),
                       "one of them suspects the version", 120, 0.5)
         self.assertNotEqual(self.let_slots_pass(second, "group-version", 3)["runtime"]["installed"], "v9")
+
+
+class Links(Case):
+    def patch_sentry(self, is_listed):
+        """Patches a sentry, and returns its agent at the end of the trial. In it, `is_listed` takes the number of a list of the validator's peers, and says
+        whether that has the sentry."""
+        self.start_devnet("cosmos")
+        own_id, numbers = self.net.call(4, "status")["node_info"]["id"], itertools.count()
+        current = self.net.home_of(4) / "cosmovisor/current"
+
+        def cut_off(_, info):
+            is_cut = current.resolve().name == "v2" and not is_listed(next(numbers))
+            return {**info, "peers": [peer for peer in info["peers"] if not is_cut or peer["node_info"]["id"] != own_id]}
+        validator = self.enterContext(Proxy(self.net.urls[0], {"net_info": cut_off}))
+        agent = self.start_member(4, [validator.here, *self.net.urls[4:6]], "v2", limits__trial="5m")
+        self.await_group(agent, 3)
+        self.expect(agent, 0, "", "reboot", "--to", "v2")
+        poll(lambda: re.search("has (passed|failed) its trial", agent.log()), "the trial is over", 600, 2)
+        return agent
+
+    def test_a_link_that_keeps_breaking_fails_the_trial(self):
+        agent = self.patch_sentry(lambda number: number % 4 == 3)
+        self.assertIn("has failed its trial: with it, this sentry had no connection to its validator", agent.log())
+        agent.until(lambda status: status["runtime"]["installed"] == "genesis", "the previous version is back")
+
+    def test_a_link_that_comes_late_and_breaks_once_passes(self):
+        agent = self.patch_sentry(lambda number: number > 100 and number != 110)
+        self.assertIn("has passed its trial", agent.log())
 
 
 class Paused(Case):
