@@ -24,7 +24,10 @@ def pytest_addoption(parser):
 
 
 def pytest_configure():
-    """Takes the programs from the build of $STAGGER, by default build/dev, unless ctest has named them."""
+    """Takes the programs from the build of $STAGGER, by default build/dev, unless ctest has named them. With $TIMER_SLACK_NS, the kernel
+    can end each sleep so much later, in all processes of the test."""
+    if slack := os.environ.get("TIMER_SLACK_NS"):
+        Path("/proc/self/timerslack_ns").write_text(slack)
     program = Path(os.environ.get("STAGGER") or SOURCE / "build/dev/stagger").absolute()
     os.environ["STAGGER"] = str(program)
     if "STAGGER_SOURCE_DIR" not in os.environ:

@@ -20,8 +20,8 @@ endif()
 stagger_script(real_peers real 7200 PROPERTIES FIXTURES_SETUP peers)
 
 # tests/tools/resume.py runs as many of them at once as the processors have room for. Those with the highest limit of time start first.
-# A node gets one processor, whoever starts it. With more, each of Go's many short sleeps would wake a second thread.
-set(with_peers ENV GOMAXPROCS=1 PROPERTIES FIXTURES_REQUIRED peers)
+# Much of a node's work is Go's many short sleeps. With one processor they wake no second thread, and with coarse timers they end together.
+set(with_peers ENV GOMAXPROCS=1 TIMER_SLACK_NS=5000000 PROPERTIES FIXTURES_REQUIRED peers)
 stagger_pytest(real_network_test real 900 network_test.py ${with_peers})
 stagger_pytest(real_proposals real 900 test_proposals.py ${with_peers})
 stagger_script(real_cometbft real 900 TOOLS feed_tool reply_tool ${with_peers})

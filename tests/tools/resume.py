@@ -26,7 +26,7 @@ from tests import SOURCE
 
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 REASON_WIDTH = 110
-LOAD_MAX = 0.5  # the share of the processors above which no further test starts
+LOAD_MAX = 2 / 3  # the share of the processors above which no further test starts
 LOAD_S = 20  # over which that is measured; a new test has started its nodes by then
 
 
