@@ -3,7 +3,7 @@ from concurrent.futures import Future
 
 import pytest
 
-from tests.tools.resume import Suite, measure_work, wait_for_room
+from tests.tools.resume import Suite, find_reason, measure_work, wait_for_room
 
 TESTS = """
 add_test(alone sh -c "echo alone >> ran")
@@ -37,6 +37,12 @@ def test_the_table_has_each_outcome_with_its_reason(folder):
     assert "failed" in rows["bad"] and rows["bad"].endswith("the node is down") and rows["see"].endswith("bad.log")
     assert "skipped" in rows["absent"] and rows["absent"].endswith("there is no dockerd")
     assert table.endswith("3 passed, 1 failed, 1 skipped")
+
+
+def test_the_reason_of_a_skip_is_the_tests_own_if_it_gives_one():
+    summary = "s\nSKIPPED [1] unittest.py:367: tests.real.dcl cannot run here\n"
+    assert find_reason("skipped", f"test_scripts.py skipped: there is no dcld\n{summary}") == "there is no dcld"
+    assert find_reason("skipped", summary) == "tests.real.dcl cannot run here"
 
 
 def test_a_second_run_repeats_only_what_has_not_passed(folder):

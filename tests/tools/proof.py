@@ -126,7 +126,8 @@ RESULTS = """
 ## What was run
 
 Each row is the latest run of its command that has reached its end. A commit after it has not been checked by that run. The searches of the rule, of groups and of the host's
-decisions are exhaustive within their bounds; the simulator, the chaos test and all tests with real nodes only take samples.
+decisions are exhaustive within their bounds; the simulator, the chaos test and all tests with real nodes only take samples. If a
+command has continued earlier runs, its minutes are those of the last part.
 
 |command|commit|exit status|figures|minutes|processor|
 |---|---|---|---|---|---|

@@ -26,6 +26,7 @@ from tests import SOURCE
 
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 REASON_WIDTH = 110
+SKIP_REASON = r"(?m)^(?:\S+\.py )?\W*skipped: (.+)|^SKIPPED \[\d+\] \S+: (.+)"  # the test's own line, which can follow its file's name, or pytest's
 LOAD_MAX = 2 / 3  # the share of the processors above which no further test starts
 LOAD_S = 20  # over which that is measured; a new test has started its nodes by then
 
@@ -49,7 +50,7 @@ def digest_sources(source: Path) -> str:
 
 
 def find_reason(outcome: str, output: str) -> str:
-    pattern = r"(?im)^\W*skipped\b[^:\n]*: *(.+)" if outcome == SKIPPED else r"(?m)^(?:E +|\w+Error: )(.+)|\*\*\*(Timeout)"
+    pattern = SKIP_REASON if outcome == SKIPPED else r"(?m)^(?:E +|\w+Error: )(.+)|\*\*\*(Timeout)"
     found = re.search(pattern, output) if outcome != PASSED else None
     return found[found.lastindex or 0] if found else ""
 
