@@ -10,7 +10,7 @@
  *   K1 what was seen stays until the operator acts. Silence starts nothing, since a spare that only restarts is silent too.
  *   K2 the operator's word counts after KEY_QUIET_BLOCKS without that signature. If no blocks can be seen, it needs force.
  *   K3 without evidence the node starts, after a short wait for the nodes that could have some.
- *   K4 a key that keeps signing needs no start, whoever makes the signatures. If no signing state shows who does, each new signature
+ *   K4 a key that keeps signing needs no start, on this host or a different one. If no signing state shows which, each new signature
  *      begins that wait again. In the end the start is barred until the operator acts, and no node is stopped.
  */
 #ifndef STAGGER_COORD_KEY_H

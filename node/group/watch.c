@@ -301,8 +301,8 @@ static void warn_of_unlisted_role(struct agent_group *group)
               group->list.urls[rule->self].shown);
 }
 
-/* Tells the trial since when this sentry is in sync without the link that it had before its turn. A link that keeps breaking is none: a
- * validator that a sentry turns away dials again at once, and lists it among its peers for a moment each time. */
+/* Tells the trial since when this sentry is in sync without the link that it had before its turn. A link that keeps breaking does not
+ * count: a validator that a sentry turns away dials again at once, and lists it among its peers for a moment each time. */
 static void report_own_link(struct agent_group *group)
 {
     const struct group_watch *rule = &group->rule;
