@@ -18,7 +18,7 @@ static struct advice explain_unseen_state(void)
         .remedy = SHELL_LINE("stagger", "unpause")};
 }
 
-/* Explains that the key signs while the node's signing state stands still, or cannot be seen. */
+/* Explains that the key signs while the node's signing state does not change, or cannot be seen. */
 static struct advice explain_unused_file(const struct agent *agent)
 {
     const struct guard_key *key = &agent->guard.key;

@@ -169,7 +169,7 @@ class RealNet(Devnet):
         return f'--moniker "${{1:-node{number}}}"'
 
     def write_run(self, number):
-        """Whoever runs it stands in the lock, by process and start: what Devnet.pid() reads."""
+        """Writes the script that starts a node. It notes its process id and start time in the lock, which Devnet.pid() reads."""
         path = self.home_of(number) / "run"
         path.write_text(f'#!/bin/sh\necho "$$ $(cut -d " " -f 22 /proc/$$/stat)" >"{path.parent}/lock"\n'
                         f'exec "{self.program}" start --home "{path.parent}" {self.start_options(number)}\n')
