@@ -379,20 +379,28 @@ static void look_at_charter(struct agent *agent)
         agent_wait_for(agent, "%s", fault.text);
 }
 
-/* Others go on and we take in no block, whatever it lacks: who is out of the set must not wait for that. */
+static bool has_unread_blocks(const struct agent *agent)
+{
+    return agent->follow.ready && feed_head(agent->feed).n > view_head(agent_view(agent)).n;
+}
+
+/* Returns whether new blocks have been known for a while, and none could be read. A validator that is out of the set must not wait
+ * for those. The time in which the node was down does not count, since no block was known then. */
 static bool is_stuck(const struct agent *agent)
 {
     enum coord_state state = agent->core.memory.state;
     bool away = !coord_between_turns(state) && state != COORD_OFFLINE;
     return away && agent->turn.started && !agent->follow.blind && agent->follow.ready &&
            agent->node.step == STEP_NONE && agent->follow.block_seen_ms > 0 &&
-           feed_head(agent->feed).n > view_head(agent_view(agent)).n &&
+           zclock_mono() - agent->follow.caught_up_ms > STUCK_MS &&
            zclock_mono() - agent->follow.block_seen_ms > STUCK_MS &&
            agent_silent_ms(agent, STUCK_MS) > 0;
 }
 
 void agent_blocks_beat(struct agent *agent)
 {
+    if (!has_unread_blocks(agent))
+        agent->follow.caught_up_ms = zclock_mono();
     if (is_stuck(agent)) {
         suspend(agent);
         agent_blocks_again(agent);

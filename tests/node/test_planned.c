@@ -105,6 +105,21 @@ static void a_slow_start_within_the_expected_time_is_quiet(void **state)
     assert_int_equal(world_state(&night.chain), COORD_DONE);
 }
 
+/* The node is the only source. Its first answer names a new head, and the blocks below that are read a moment later. */
+static void blocks_that_a_returning_node_shows_get_time_to_be_read(void **state)
+{
+    (void)state;
+    begin_maintenance_of_ten_minutes();
+    end_maintenance_with_slow_start();
+    night.chain_stopped = true;
+    night_advance(2 * MINUTE_MS);
+    night.agent->follow.records_asked_ms = night.chain.now.ms;
+    agent_blocks_beat(night.agent);
+    night.chain.height += 20;
+    agent_blocks_beat(night.agent);
+    assert_true(night.agent->turn.started);
+}
+
 static void a_start_beyond_the_expected_time_pages(void **state)
 {
     (void)state;
@@ -221,6 +236,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin_test, end_test)
     const struct CMUnitTest tests[] = {
         TEST(a_slow_start_within_the_expected_time_is_quiet),
+        TEST(blocks_that_a_returning_node_shows_get_time_to_be_read),
         TEST(a_start_beyond_the_expected_time_pages),
         TEST(only_an_exit_after_the_start_is_a_failure),
         TEST(a_patch_that_ends_a_maintenance_has_its_own_time),
