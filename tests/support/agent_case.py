@@ -19,6 +19,7 @@ import signal
 import socket
 import subprocess
 import tempfile
+import time
 from pathlib import Path
 
 from tests.support.net import PATIENCE_S, STAGGER, ask, poll, Refused
@@ -26,6 +27,9 @@ from tests.support.rpc_server import RpcError, RpcServer
 
 CLEAN = {name: value for name, value in os.environ.items()
          if not name.startswith("STAGGER_") and name not in ("NOTIFY_SOCKET", "JOURNAL_STREAM")}
+# No real restart is faster. One on the virtual clock would take no time, and gossip numbers its records by the millisecond: the new
+# agent would repeat a number of the old one, and the others would ignore it as a copy.
+RESTART_S = 0.02
 
 
 FAKETIME = next((path for path in Path("/usr/lib").glob("*/faketime/libfaketime.so.1")), None)  # Debian's package faketime
@@ -75,6 +79,8 @@ class Agent:
     def start(self, **env):
         assert not self.process, "it runs"
         self.mark = len(self.log())
+        if self.mark:
+            time.sleep(RESTART_S)
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(self.words(), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                             cwd=self.place, env={**CLEAN, **self.env, **env})
