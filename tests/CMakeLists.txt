@@ -46,6 +46,14 @@ function(stagger_sweep name)
     add_dependencies(sweeps sweep_${name})
 endfunction()
 
+# Each of these units, commands and models takes several seconds of a processor, or waits for a minute. They get the second label `slow`,
+# so that `sh tests/run.sh` leaves them to `sh tests/run.sh more`.
+set(slow_tests
+    test_chain_cli test_cli test_devnet_chain test_devnet_replies test_docs test_genesis test_genesis_cli test_genesis_hostile test_header
+    test_help test_journal_crash test_journal_flip test_keys_command test_light test_light_fixtures test_model test_open_oracle test_query
+    test_released test_reply_changes test_rpc test_run_cli test_search test_setup test_setup_rights test_sim_answers test_sim_page
+    test_sim_planning test_tx_cli test_tx_vectors test_upgrade_fetch test_upgrade_step test_view_oracle test_watch_agents)
+
 # The environment, label and time limit that all tests share. The limit is for what hangs: others may keep the machine busy.
 function(stagger_test_properties name label timeout)
     math(EXPR timeout "4 * ${timeout}")
@@ -54,12 +62,15 @@ function(stagger_test_properties name label timeout)
         TIMEOUT ${timeout}
         ENVIRONMENT "STAGGER=$<TARGET_FILE:stagger>;STAGGER_SOURCE_DIR=${PROJECT_SOURCE_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}"
     )
+    if(name IN_LIST slow_tests)
+        set_property(TEST ${name} APPEND PROPERTY LABELS slow)
+    endif()
     if(label STREQUAL "sweep")
         stagger_sweep(${name})
     endif()
 endfunction()
 
-# What the first tests need (`tests/run.sh`): neither benchmarks, nor the rules with broken variants.
+# What the first tests need (`tests/run.sh`): no benchmarks, no slow tests, and no rules with broken variants.
 add_custom_target(first)
 add_dependencies(first stagger)
 
@@ -86,7 +97,9 @@ function(stagger_executable name sources libs)
     endforeach()
     add_executable(${name} ${first} ${parts})
     stagger_compiled(${name} "${libs}" -O0)
-    add_dependencies(first ${name})
+    if(NOT name IN_LIST slow_tests)
+        add_dependencies(first ${name})
+    endif()
 endfunction()
 
 function(stagger_compiled target libs)

@@ -60,9 +60,9 @@ fi
 [ "${1-}" != real ] || exec python3 -B -m tests.tools.resume "$runs"
 for preset in $runs; do
     case "$preset" in
-    first | unit) jobs=$(($(nproc) + 2)) ;; # two units wait for a minute
-    long) jobs=$(($(nproc) + 4)) ;;         # some networks wait for ten minutes in real time
-    *) jobs=$(($(nproc) + 1)) ;;            # networks mostly wait
+    unit) jobs=$(($(nproc) + 2)) ;; # two units wait for a minute
+    long) jobs=$(($(nproc) + 4)) ;; # some networks wait for ten minutes in real time
+    *) jobs=$(($(nproc) + 1)) ;;    # networks mostly wait
     esac
     set -- --preset "$preset" -j"$jobs" --output-on-failure --no-tests=error --no-label-summary
     case "${CI-}" in
