@@ -112,11 +112,10 @@ def test_two_votes_in_a_round_are_found_unless_the_operator_has_replaced_the_sta
     assert list_kinds(forked) == set()
 
 
-@pytest.mark.parametrize(("healed_at", "is_fair"), [(290, True), (200, False)])
-def test_a_spare_excuses_two_votes_only_until_the_agent_can_have_read_a_block(forked, healed_at, is_fair):
+def test_a_spare_excuses_no_two_votes(forked):
     forked.double_votes.append(Vote(300, "0", "kira-2", 7, 0, "AB"))
-    forked.hosts[0].history.shifts, forked.hosts[0].history.outages = [Period(150, 400)], [Period(140, healed_at)]
-    assert list_kinds(forked) == (set() if is_fair else {"its key has signed two blocks in one round"})
+    forked.hosts[0].history.shifts, forked.hosts[0].history.outages = [Period(150, 400)], [Period(140, 290)]
+    assert list_kinds(forked) == {"its key has signed two blocks in one round"}
 
 
 def test_an_agent_that_is_gone_is_not_ready(forked):

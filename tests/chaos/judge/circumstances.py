@@ -26,8 +26,6 @@ DUE_S = 20  # from a plan's time until KIRA has halted
 FINAL_BLOCKS = 70  # after a halt, by which an attempt is final and the agent knows it
 SETTLED_BLOCKS = 10  # that a validator has signed, by which its turn is over
 UPGRADE_STEP_S = 30 * 60  # for which a step of an upgrade counts as progress
-UNREAD_S = 4  # in a network, the agent can take so long to read a new signing state
-BLIND_S = 4 * BLOCK_S  # for which a node that has returned can vote before its agent has read the spare's signatures
 UNITS_S = {"s": 1, "m": 60, "h": 3600}
 
 
@@ -112,12 +110,6 @@ def is_within_turn(case: Case) -> bool:
     return case.until < max(moments) + find_expected_time(case) + SILENCE_S
 
 
-def joins_turn(case: Case) -> bool:
-    run = case.find_latest_run(case.since)
-    return run.by == Actor.STAGGER and case.count_signed(run.at, case.since) < SETTLED_BLOCKS and \
-        bool(case.history.find_commands(0, run.at, "reboot", "unpause", "cancel"))
-
-
 # --- the start gate ---
 
 def is_start_gated(case: Case) -> bool:
@@ -129,19 +121,6 @@ def is_start_gated(case: Case) -> bool:
     return any(one.signing_state < max(states, default=MISSING_STATE) or not one.live_data_whole for one in present) or \
         bool(restores and restores[-1].status != 0) or \
         (latest.by == Actor.OPERATOR and history.count_events(max(latest.at - 20, history.began_at), case.until, Event.NODE_STOPPED_BY_HAND) > 0)
-
-
-def has_erased_first_signature(case: Case) -> bool:
-    halted_at = find_event(case.history, Event.UPGRADE_HEIGHT_REACHED)
-    first = next((block for block in case.history.find_blocks(halted_at, case.until) if block.signed), None)
-    return first is not None and case.history.count_events(first.at, first.at + UNREAD_S, Event.DATA_REPLACED_BY_HAND) > 0
-
-
-def has_returned_blind(case: Case) -> bool:
-    """Returns whether the node has just come back next to a spare, by a start that stagger has not made or could not check, or after an outage."""
-    history, run = case.history, case.find_latest_run(case.until)
-    returns = [period.until for period in history.outages] + ([run.serves_at] if run.by != Actor.STAGGER or not history.has_other_rpcs else [])
-    return any(at <= case.until <= at + BLIND_S and shift.since < at <= shift.until for at in returns for shift in history.shifts)
 
 
 # --- upgrades ---
@@ -164,23 +143,11 @@ def is_outdated(case: Case) -> bool:
         find_event(history, Event.UPGRADE_HEIGHT_REACHED) <= case.until + 2 * BLOCK_S < find_event(history, Event.UPGRADE_SKIPPED)
 
 
-def is_upgrade_pending(case: Case) -> bool:
-    planned_at = max((at for at, event in case.history.events if event == Event.UPGRADE_PLANNED and at <= case.until), default=FOREVER)
-    halted_at = find_latest_halt(case)
-    return planned_at < FOREVER and (halted_at < planned_at or case.count_signed(halted_at, case.since) < FINAL_BLOCKS)
-
-
 def is_upgrading_unseen(case: Case) -> bool:
     run, halted_at = case.history.find_run(case.until), find_latest_halt(case)
     can_ask = case.history.has_other_rpcs or (run and run.serves_at < case.until - SILENCE_S)
     return halted_at < FOREVER and not can_ask and case.count_signed(halted_at, case.until) < SETTLED_BLOCKS and \
         case.until - case.find_latest_run(case.until).at < UPGRADE_STEP_S
-
-
-def is_armed(case: Case) -> bool:
-    history = case.history
-    plans = [command for command in history.find_commands(0, case.until, "upgrade prepare", "upgrade cancel") if command.status == 0]
-    return bool(history.sdk and plans and not plans[-1].is_a("upgrade cancel") and not any(run.version.software == UPGRADE_NAME for run in history.runs))
 
 
 def has_ended_era(case: Case) -> bool:

@@ -24,17 +24,15 @@ def find_return(history: History, run: Run, writer: str) -> tuple[Run, Run] | No
 
 def list_partial_returns(history: History, run: Run) -> Violations:
     """Only a version that stagger has installed has a backup for the way back."""
-    def excuse_return(left: Run, *more: str) -> tuple[str, ...]:
-        return excuse(history, left.at, run.at, "no-backups", "data-by-hand", "binary-by-hand", "script-guessed", "backup-given-up",
-                      "backup-restored", "restore-abandoned", *more, run=run)
+    def excuse_return(left: Run) -> tuple[str, ...]:
+        return excuse(history, left.at, run.at, "no-backups", "data-by-hand", "binary-by-hand", "backup-given-up", "backup-restored", run=run)
 
     mark = run.marks["application.db"]
     if mark and (back := find_return(history, run, mark.writer)) and back[1].by == Actor.STAGGER:
         yield Violation(run.at, "returned to a version on the data of a newer one", f"{run.version.name} on those of {mark.writer}", excuse_return(back[0]))
     back = find_return(history, run, run.settings_writer)
     if back and back[0].settings_writer != run.settings_writer and back[1].by == Actor.STAGGER:
-        yield Violation(run.at, "returned to a version with the settings of a newer one", f"{run.version.name}, {run.settings_writer}",
-                        excuse_return(back[0], "settings-by-hand"))
+        yield Violation(run.at, "returned to a version with the settings of a newer one", f"{run.version.name}, {run.settings_writer}", excuse_return(back[0]))
 
 
 def list_unsynced_needs(history: History) -> Violations:
@@ -51,7 +49,7 @@ def list_lost_policies(history: History) -> Violations:
     """Yields the node's container if it signs in the end, and nothing would restart it."""
     for fact in history.end_state.get("settings", []) if history.recovered else []:
         if fact.startswith("container node of ") and fact.endswith(": restart no"):
-            yield Violation(history.ended_at, "has left the container without its restart policy", fact, excuse(history, 0, history.ended_at, "armed"))
+            yield Violation(history.ended_at, "has left the container without its restart policy", fact)
 
 
 def check_whole(history: History) -> Violations:
@@ -62,7 +60,7 @@ def check_whole(history: History) -> Violations:
         if not is_whole(run.marks) and is_whole(earlier[-1].marks):
             kind = "started the node on " + ("incomplete data" if None in run.marks.values() else "a mixture of data")
             yield Violation(run.at, kind, ", ".join(f"{place} of {mark.writer if mark else 'nothing'}" for place, mark in run.marks.items()),
-                            excuse(history, earlier[-1].at, run.at, "no-home", "restore-abandoned"))
+                            excuse(history, earlier[-1].at, run.at, "no-home"))
         yield from list_partial_returns(history, run)
         before = next((other for other in reversed(earlier) if other.version == run.version), None)
         if before and before.folder != run.folder and before is not earlier[-1]:

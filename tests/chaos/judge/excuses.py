@@ -9,16 +9,8 @@ from dataclasses import dataclass, replace
 from ..history import Event, History, Period, Run
 from . import circumstances as when
 from .circumstances import Case
-from .facts import (
-    FORGIVEN_BLOCKS,
-    WORK_BY_HAND,
-    count_missed,
-    lacks_room,
-    list_changes,
-    measure_absence,
-)
+from .facts import WORK_BY_HAND, lacks_room, measure_absence
 
-ABSENCE_S = 150  # of the agent, after which the rest of the budget might not be enough for a return
 Condition = Callable[[Case], object]
 
 
@@ -43,20 +35,14 @@ def during(list_periods: Callable[[History], list[Period]]) -> Condition:
 EXCUSES = {
     # The operator
     "work-by-hand": Excuse("the operator has stopped the node, or replaced its data or binary", after(*WORK_BY_HAND)),
-    "stop-by-hand": Excuse("the operator has stopped the node", after(Event.NODE_STOPPED_BY_HAND)),
     "data-by-hand": Excuse("the operator has replaced or reset the data", after(Event.DATA_REPLACED_BY_HAND)),
     "binary-by-hand": Excuse("the operator has changed the binary", after(Event.BINARY_CHANGED_BY_HAND)),
-    "settings-by-hand": Excuse("the operator has edited the node's settings", after(Event.SETTINGS_EDITED_BY_HAND)),
-    "script-guessed": Excuse("the install script has had to guess what to restore", after(Event.INSTALL_SCRIPT_GUESSED)),
     "change-unseen": Excuse("the driver only remembers what it has installed, and someone else has chosen a binary", lambda case:
                             case.history.driver in ("systemd", "command") and case.has_event(Event.BINARY_CHANGED_BY_HAND, Event.INSTALL_SCRIPT_GUESSED)),
     "backup-restored": Excuse("the operator has restored a backup", typed("backup restore")),
-    "restore-abandoned": Excuse("the operator has said that the data stay as they are", typed("backup abandon")),
-    "state-reset": Excuse("the operator has told the agent to forget the signing state", typed("signing-state reset", "forget")),
     "maintenance": Excuse("the operator has asked for a maintenance", when.is_in_maintenance),
     "hold": Excuse("the operator has put turns on hold", when.is_held),
     "new-request": Excuse("the operator has asked for a further restart", typed("reboot")),
-    "request-withdrawn": Excuse("the operator has cancelled or postponed the request", typed("cancel", "reboot --cancel", "hold")),
     "left-out": Excuse("the operator has kept his node out of the upgrade",
                        typed("pause", "backup restore", "backup abandon", "upgrade give-up", "upgrade trust")),
     "budget-waived": Excuse("the operator has passed --no-budget", when.has_waived_budget),
@@ -71,60 +57,40 @@ EXCUSES = {
     "disk-full": Excuse("the disk has filled up", after(Event.DISK_FULL)),
     "backup-given-up": Excuse("the backup was removed to make room on a full disk", lambda case:
                               case.has_event(Event.DISK_FULL) and case.run and case.run.version.name not in case.run.backup_writers),
-    "binary-lost": Excuse("a power cut has damaged a binary", lambda case: any("/bin/" in loss.path for loss in case.history.losses)),
     "agent-new": Excuse("the agent has not run for long enough to know", lambda case: case.history.find_agent_start(case.until) > case.since),
     "agent-disturbed": Excuse("the agent was down for a while, or was killed", lambda case: measure_absence(case.history, case.since, case.until) > 0 or
                               case.has_event(Event.AGENT_KILLED, Event.AGENT_KEPT_DOWN, Event.HOST_CRASHED, Event.HOST_BOOTED)),
     "situation-changed": Excuse("a block, an accident or a start or stop has come between a dry run and its request", when.has_situation_changed),
-    "agent-away": Excuse("the agent was down for minutes", lambda case: measure_absence(case.history, case.since, case.until) > ABSENCE_S),
     "host-crashed": Excuse("the host has crashed", after(Event.HOST_CRASHED)),
-    "node-killed": Excuse("something else has killed the node", after(Event.NODE_KILLED)),
-    "just-back": Excuse("the host or its node has only just come back", after(Event.HOST_BOOTED, Event.LINK_JOINED, Event.NODE_KILLED)),
     "outage": Excuse("the node was cut off or frozen", during(lambda history: history.outages)),
     "hook-fault": Excuse("a hook or the health check has failed or lingered", during(lambda history: history.hook_faults)),
     "slow-backup": Excuse("a backup takes minutes", during(lambda history: history.slow_backups)),
     "chain-halted": Excuse("the chain has halted", after(Event.CHAIN_HALTED)),
-    "jailed-otherwise": Excuse("the validator was jailed for another reason", after(Event.JAILED_ON_PURPOSE)),
     "recent-accident": Excuse("the accidents have not stopped for long", after(*(event for event in Event if event != Event.ENDING_BEGAN))),
     # The key
     "key-kept": Excuse("a spare has signed, so the node waits for the operator's word", lambda case: any(
         shift.since <= case.until for shift in case.history.shifts)),
-    "no-fence": Excuse("a node that has just returned can vote before its agent has read a block", when.has_returned_blind),
-    "first-signature-erased": Excuse("a reset has erased the only record of the first signature after a halt", when.has_erased_first_signature),
     "start-gated": Excuse("the signing state is low, the data are not whole, or the operator runs a node himself", when.is_start_gated),
     # Turns
     "within-turn": Excuse("a turn or a maintenance is within its expected time", when.is_within_turn),
-    "joins-turn": Excuse("the node has just been restarted in a turn that is not over", when.joins_turn),
-    "mute-version": Excuse("a validator whose version signs nothing can get no turn", lambda case:
-                           not case.find_latest_run(case.until).version.works and not case.count_signed(case.until - 24, case.until)),
-    "node-starting": Excuse("the node has only just started, and is about to follow the chain", lambda case:
-                            (run := case.history.find_run(case.until)) and run.version.works and not run.panic and run.at > case.since),
     "sentry-rising": Excuse("a sentry's height rises after its start", lambda case: case.history.chain == "sentry" and
                             (run := case.history.find_run(case.until)) and case.since < run.serves_at <= case.until),
     "blocks-missed": Excuse("a turn waits until missed blocks are forgiven", when.has_missed_blocks_lately),
     # Trials
     "no-way-back": Excuse("the previous version did not work, or the damage of the new one cannot be undone", when.has_no_way_back),
     "slow-change": Excuse("the change itself has taken a minute of the budget", lambda case: case.change.first.at - case.since >= 60),
-    "budget-low": Excuse("half of the forgiven blocks were gone before", lambda case: count_missed(case.history, case.since) >= FORGIVEN_BLOCKS / 2),
     "budget-used": Excuse("the budget can have run out, by the agent's estimate", when.may_have_used_budget),
     "failed-by-accident": Excuse("repeated kills and damaged files look like a bad version", when.has_failed_by_accident),
     "long-migration-unseen": Excuse("without process.home a long migration looks like a hang", lambda case:
                                     case.change.first.version.seconds > 500 and not case.history.knows_home),
     "halt-end-unseen": Excuse("a version that never answers stays while no one is seen ahead", when.is_end_of_halt_unseen),
-    "earlier-trial": Excuse("the version before was still on trial", lambda case: any(
-        case.since - 7 * 60 < change.first.at < case.since for change in list_changes(case.history))),
     # Upgrades
-    "upgrade-pending": Excuse("an upgrade is planned, and not over", when.is_upgrade_pending),
     "ladder": Excuse("KIRA has halted, and the ladder has the node", when.is_in_ladder),
     "outdated": Excuse("the version cannot follow the upgraded chain", when.is_outdated),
     "era-ended": Excuse("no version returns across an upgrade", when.has_ended_era),
     "upgrade-unseen": Excuse("the node is busy with an upgrade, and no one shows that the others are ahead", when.is_upgrading_unseen),
-    "armed": Excuse("restarts are off for an agreed height", when.is_armed),
     "started-at-boot": Excuse("the agent cannot keep systemd or supervisord from starting the node at a boot", lambda case:
                               case.history.driver != "docker" and case.has_event(Event.HOST_BOOTED)),
-    "vote-missed": Excuse("a paused validator without a YES vote would stop KIRA for good", after(Event.VOTE_MISSED)),
-    "bad-patch": Excuse("a patch that does not work has run on this host", lambda case: any(
-        run.version.is_bad_patch for run in case.history.runs if case.since <= run.at <= case.until)),
     "data-converted": Excuse("a bad patch has converted data that have no backup", lambda case: not case.history.makes_backups and any(
         run.at < case.until and run.version.converts_data and not run.version.works for run in case.history.runs)),
 }

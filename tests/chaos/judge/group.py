@@ -88,5 +88,5 @@ def list_versions_out_of_order(history: History) -> Iterator[tuple[float, str, s
 
 def check_group_keeps(history: History) -> Violations:
     for at, kind, detail in list_broken_promises(history):
-        yield Violation(at, kind, detail, excuse(history, at - 2, at, "stop-by-hand", "node-killed", "host-crashed"))
+        yield Violation(at, kind, detail, excuse(history, at - 2, at, "host-crashed"))
     yield from (Violation(*broken) for broken in list_versions_out_of_order(history))

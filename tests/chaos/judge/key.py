@@ -70,5 +70,4 @@ def check_key_watched(history: History) -> Violations:
 def check_own_is_own(history: History) -> Violations:
     for status in history.statuses:
         if is_alarmed(status) and not any(shift.since < status.at for shift in history.shifts):
-            yield Violation(status.at, "takes its own signatures for those of a different host",
-                            excuses=excuse(history, 0, status.at, "first-signature-erased"))
+            yield Violation(status.at, "takes its own signatures for those of a different host")

@@ -42,7 +42,7 @@ def check_converges(history: History) -> Violations:
         until = RESTART_S + max([run.ended_at, *(fault.until for fault in history.hook_faults if fault.overlaps(since, run.ended_at + RESTART_S))])
         if until <= history.ended_at and not any(since <= other.at <= until for other in history.runs if other is not run):
             yield Violation(until, "stopped the node, and does not start it though nothing forbids that", run.version.name,
-                            excuse(history, since - 2, until, "work-by-hand", "binary-lost", *START_EXCUSES) +
+                            excuse(history, since - 2, until, "work-by-hand", *START_EXCUSES) +
                             excuse(history, until - RESTART_S * 2 / 3, until, "agent-disturbed"))
 
 
@@ -73,7 +73,7 @@ def check_can_restart(history: History) -> Violations:
             yield Violation(since, f"{words} is refused though nothing forbids a restart", command.output, excuses)
         elif until < history.ended_at and (is_now or not any(block.signed for block in history.find_blocks(since, until))):
             yield Violation(until, f"{words} is accepted and restarts nothing", command.output,
-                            excuses + excuse(history, since, until, "work-by-hand", "request-withdrawn"))
+                            excuses + excuse(history, since, until, "work-by-hand"))
 
 
 # --- requests-end ---
@@ -107,7 +107,7 @@ def find_lost_request(history: History, status: Status, _: list[Block]) -> Viola
         has_ended = is_started_by_others or history.find_commands(latest.at, status.at, *ENDS_MAINTENANCE) or (
             history.count_events(latest.at, status.at, Event.HOST_BOOTED) and
             any("--until-boot" in command.line for command in history.find_commands(0, status.at, "pause")))
-        return None if has_ended else Violation(status.at, "a maintenance has ended by itself", excuses=excuse(history, 0, status.at, "vote-missed"))
+        return None if has_ended else Violation(status.at, "a maintenance has ended by itself")
     is_forgotten = is_restart(latest) and not has_outcome(history, latest, status.at)
     return Violation(status.at, "a restart was accepted, and is forgotten") if is_forgotten else None
 
@@ -122,7 +122,7 @@ def find_endless_request(history: History, status: Status, blocks: list[Block]) 
     if not is_open or len(history.find_blocks(since, status.at)) <= 0.8 * TURN_S / BLOCK_S or run.last_block < blocks[-1].height - 2:
         return None
     return Violation(status.at, "a request neither ends nor waits for anything", excuses=excuse(
-        history, since, status.at, "hold", "group", "key-kept", "upgrade-pending", "recent-accident", "blocks-missed", "outage", "hook-fault"))
+        history, since, status.at, "hold", "group", "key-kept", "recent-accident", "blocks-missed", "outage", "hook-fault"))
 
 
 def list_hanging_waits(history: History) -> Violations:
@@ -139,22 +139,22 @@ def list_hanging_waits(history: History) -> Violations:
                 break
 
 
-def list_undone_work(history: History, command: Command) -> Iterator[tuple[str, tuple[str, ...]]]:
-    """Yields what a `--wait` that has succeeded has left undone, with its excuses. A block shows a change of the set only two blocks later,
+def list_undone_work(history: History, command: Command) -> Iterator[str]:
+    """Yields what a `--wait` that has succeeded has left undone. A block shows a change of the set only two blocks later,
     and a halted chain takes no pause. A pause that ends an owed start takes no turn, and so leaves the set as it is."""
     at = command.ended_at
     latest = next((run for run in reversed(history.runs) if run.at <= at), None)
     was_left_down = latest is not None and latest.asked_to_stop_at <= command.at
     near = [*history.find_blocks(0, at)[-1:], *history.find_blocks(at, FOREVER)[:2]]
     if is_restart(command) and not any(command.at <= run.at <= at or (run.at <= command.at < max(run.serves_at, run.at + START_S)) for run in history.runs):
-        yield "the node was not restarted", excuse(history, command.at, at, "joins-turn")
+        yield "the node was not restarted"
     if command.is_a("pause") and history.chain in ("kira", "dcl") and len(near) == 3 and all(block.in_set for block in near) and \
             at - near[0].at < 2 * BLOCK_S and not was_left_down:
-        yield "the validator is in the set", excuse(history, command.at, at, "mute-version")
+        yield "the validator is in the set"
     if command.is_a("unpause") and history.chain != "sentry" and len(near) == 3 and not any(block.in_set for block in near):
-        yield "the validator is out of the set", ()
+        yield "the validator is out of the set"
     if command.is_a("unpause") and not any(run.at <= at and command.at <= run.ended_at for run in history.runs):
-        yield "the node is down", ()
+        yield "the node is down"
 
 
 def list_cancelled_installs(history: History) -> Violations:
@@ -174,5 +174,5 @@ def check_requests_end(history: History) -> Violations:
     yield from list_hanging_waits(history)
     yield from list_cancelled_installs(history)
     for command in history.commands:
-        for undone, excuses in list_undone_work(history, command) if command.waits and command.status == 0 else ():
-            yield Violation(command.ended_at, f"`{command.line.split()[1]} --wait` has succeeded, and {undone}", command.line, excuses)
+        for undone in list_undone_work(history, command) if command.waits and command.status == 0 else ():
+            yield Violation(command.ended_at, f"`{command.line.split()[1]} --wait` has succeeded, and {undone}", command.line)

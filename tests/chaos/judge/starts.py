@@ -60,5 +60,4 @@ def check_held_down(history: History) -> Violations:
         until_boot = any("--until-boot" in command.line for command in history.find_commands(booted_at, stopped_at, "pause"))
         if not ended and not (until_boot and history.count_events(pause.at, start.at, Event.HOST_BOOTED)):
             after_reboot = history.find_commands(pause.at, start.at, "reboot")
-            yield Violation(start.at, "started the node during a maintenance" + (", after `reboot`" if after_reboot else ""),
-                            excuses=() if history.has_other_rpcs else excuse(history, 0, start.at, "vote-missed"))
+            yield Violation(start.at, "started the node during a maintenance" + (", after `reboot`" if after_reboot else ""))

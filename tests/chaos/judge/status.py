@@ -52,8 +52,7 @@ def find_missing_alarm(history: History, status: Status, blocks: list[Block]) ->
         return None
     if count_missed(history, status.at) <= 0.75 * FORGIVEN_BLOCKS or sum(block.missed for block in blocks[-6:]) < 4:
         return None
-    return Violation(status.at, "not critical while the validator is close to jail", excuses=(
-        excuse(history, status.at - 180, status.at, "agent-new") + excuse(history, status.at - 60, status.at, "node-starting")))
+    return Violation(status.at, "not critical while the validator is close to jail", excuses=excuse(history, status.at - 180, status.at, "agent-new"))
 
 
 def find_false_role(history: History, status: Status, _: list[Block]) -> Violation | None:
@@ -81,7 +80,7 @@ def find_false_restore(history: History, status: Status, _: list[Block]) -> Viol
     if not any(re.search(r"back in its previous state|(is|was|has been) restored", concern["text"]) for concern in answer["concerns"]):
         return None
     return Violation(status.at, '"restored" while the version that has failed still runs',
-                     excuses=excuse(history, change.began_at, status.at, "work-by-hand", "script-guessed"))
+                     excuses=excuse(history, change.began_at, status.at, "work-by-hand"))
 
 
 def find_false_roll_call(history: History, status: Status, blocks: list[Block]) -> Violation | None:

@@ -22,8 +22,8 @@ RETURN_S = 20 * 60  # limits.trial, and time to notice and to return
 def excuse_return(history: History, change: Change, until: float, *more: str) -> tuple[str, ...]:
     """Returns why the agent could not have brought the previous version back by this time."""
     return excuse(history, change.began_at, change.first.at, "no-room") + excuse(
-        history, change.began_at, until, "no-way-back", "slow-change", "work-by-hand", "script-guessed", "disk-full", "era-ended", "maintenance",
-        "agent-away", "outage", "hook-fault", *more, run=change.first)
+        history, change.began_at, until, "no-way-back", "slow-change", "work-by-hand", "disk-full", "era-ended", "maintenance",
+        "outage", "hook-fault", *more, run=change.first)
 
 
 def list_sentries_left_behind(history: History) -> Violations:
@@ -50,7 +50,7 @@ def check_never_jailed(history: History) -> Violations:
         if any(command.target == version.name for command in history.find_commands(0, jailed.at, "reboot")):
             yield Violation(jailed.at, f"a version that {describe_behaviour(version.behaviour)} got the validator jailed",
                             f"{version.name}, {history.format_time(change.began_at)} to {history.format_time(jailed.at)}",
-                            excuse_return(history, change, jailed.at, "jailed-otherwise", "halt-end-unseen", "budget-waived", "budget-low"))
+                            excuse_return(history, change, jailed.at, "halt-end-unseen", "budget-waived"))
 
 
 def returned_in_time(history: History, change: Change, jailed_at: float) -> bool:

@@ -13,7 +13,7 @@ FAILED_S = 120  # after which an upgrade's version that does not work has failed
 
 def find_outdated_name(history: History, status: Status, _: list[Block]) -> Violation | None:
     if find_event(history, Event.VERSION_PUT_BY_HAND) < status.at and shows_other_version(history, status):
-        return Violation(status.at, "status names the version that the operator has replaced", excuses=excuse(history, 0, status.at, "script-guessed"))
+        return Violation(status.at, "status names the version that the operator has replaced")
     return None
 
 
@@ -31,7 +31,7 @@ def list_wrong_returns(history: History, put_at: float) -> Violations:
     if not own or not back or back.by != Actor.STAGGER or is_named(history, back, 0):
         return
     is_asked_for = any(command.is_rollback or command.is_a("cancel") for command in history.commands if put_at < command.at < back.at and not command.refused)
-    excuses = excuse(history, put_at, back.at, "earlier-trial", "script-guessed") + excuse(history, own.at + 1, back.at, "binary-by-hand")
+    excuses = excuse(history, own.at + 1, back.at, "binary-by-hand")
     if not is_asked_for:
         yield Violation(back.at, "has undone a version that the operator had installed", f"{back.version.name} replaces {own.version.name}", excuses)
     elif back.version != replaced.version:

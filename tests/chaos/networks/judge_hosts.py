@@ -76,10 +76,10 @@ def check_restored_states(history: NetworkHistory, host: HostRecord) -> Violatio
 
 
 def check_votes(history: NetworkHistory, host: HostRecord) -> Violations:
-    """The chain itself shows whether a key has signed twice. A spare alone does not excuse that."""
+    """The chain itself shows whether a key has signed twice. A spare does not excuse that."""
     for vote in (vote for vote in history.double_votes if vote.address == host.address):
         yield Violation(vote.at, "its key has signed two blocks in one round", f"{vote.chain_id}: height {vote.height}, round {vote.round}",
-                        excuse(host.history, 0, vote.at, "data-by-hand", "state-reset", "no-fence"))
+                        excuse(host.history, 0, vote.at, "data-by-hand"))
 
 
 def check_whole_homes(history: NetworkHistory, host: HostRecord) -> Violations:
@@ -91,7 +91,7 @@ def check_whole_homes(history: NetworkHistory, host: HostRecord) -> Violations:
         whole_at = before.run.at if is_whole(before.run.marks) and find_mark(before) else whole_at
         if run.by != Actor.STAGGER or run.at < halted_at or not (is_whole(before.run.marks) or before.has_empty_data):
             continue
-        excuses = excuse(host.history, whole_at, run.at, "data-by-hand", "restore-abandoned")
+        excuses = excuse(host.history, whole_at, run.at, "data-by-hand")
         if not start.has_empty_data and not is_whole(run.marks):
             yield Violation(run.at, "started the node on incomplete data after a halt", run.version.name, excuses)
         elif mark and start.genesis and history.chains[mark.chain].genesis != start.genesis and before.run.marks != run.marks:
@@ -136,7 +136,7 @@ def check_eras(history: NetworkHistory, host: HostRecord) -> Violations:
         if eras and era not in eras:
             side = "before a halt on data from after it" if era < max(eras) else "after a halt on data from before it"
             yield Violation(run.at, f"started a version from {side}", run.version.name,
-                            excuse(host.history, 0, run.at, "data-by-hand", "binary-by-hand", "script-guessed"))
+                            excuse(host.history, 0, run.at, "data-by-hand", "binary-by-hand"))
 
 
 def check_ended_plans(history: NetworkHistory, host: HostRecord) -> Violations:
@@ -198,4 +198,4 @@ def check_group(history: NetworkHistory, host: HostRecord) -> Violations:
         is_excepted = is_in_halt or host.history.is_stop_forced(at) or following.version.rank < run.version.rank
         if history.began_at < at < FOREVER and not is_excepted and run.version.works and was_in_sync(host, at - 7, at) and \
                 not any(was_in_sync(other, at - SEEN_S, at) for other in others):
-            yield Violation(at, "stopped the last sentry that was in sync", excuses=excuse(host.history, at - 1, at, "stop-by-hand"))
+            yield Violation(at, "stopped the last sentry that was in sync")

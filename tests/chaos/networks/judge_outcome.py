@@ -96,8 +96,7 @@ def list_stragglers(history: NetworkHistory, hosts: list[HostRecord], upgrade: U
     at = history.ending_began_at
     has_sentry = any(not host.is_validator and not excuse_host(history, host, upgrade) for host in hosts)
     for host in (host for host in hosts if not has_followed(history, host) and (has_sentry or not host.is_hidden)):
-        excuses = excuse_host(history, host, upgrade) + excuse(host.history, 0, at, "bad-patch") + \
-            excuse(host.history, at - 2 * MOVING_S, at, "just-back") + excuse(host.history, upgrade.planned_at, at, "disk-full")
+        excuses = excuse_host(history, host, upgrade) + excuse(host.history, upgrade.planned_at, at, "disk-full")
         if has_missed_last_blocks(host, upgrade):
             excuses += excuse(host.history, at, at, "no-other-node")
         yield Violation(at, f"a {'validator' if host.is_validator else 'sentry'} does not follow the network", describe_status(host, at), excuses)
