@@ -1,10 +1,10 @@
 #!/bin/sh
 # Installs missing packages, builds, and runs the tests.
 #
-#     sh tests/run.sh           all units, commands, golden traces, models of the protocol: is this build good? 6 to 15 minutes
-#                               on two cores of a new machine
-#     sh tests/run.sh more      what a commit must pass beyond that (.ci/run): lints, simulated networks, broken variants of the
-#                               rules, agents in turns, forks and switches, the package, the preset release, and all units under sanitizers
+#     sh tests/run.sh           golden traces, and the quick units, commands and models: is this build good? About 5 minutes on two
+#                               cores, once the packages are installed
+#     sh tests/run.sh more      what a commit must pass beyond that (.ci/run): the slow ones, lints, simulated networks, broken variants of
+#                               the rules, agents in turns, forks and switches, the package, the preset release, and all units under sanitizers
 #     sh tests/run.sh long      networks of processes, most of them on a virtual clock: upgrades, kills, the runbook; long
 #                               searches, and commands under sanitizers; 40 minutes to two hours on two cores
 #     sh tests/run.sh seeds     all stories of the chaos test, then the other sweeps over seeds and moments; it takes hours, and
