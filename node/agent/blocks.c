@@ -392,7 +392,7 @@ static bool is_stuck(const struct agent *agent)
     bool away = !coord_between_turns(state) && state != COORD_OFFLINE;
     return away && agent->turn.started && !agent->follow.blind && agent->follow.ready &&
            agent->node.step == STEP_NONE && agent->follow.block_seen_ms > 0 &&
-           zclock_mono() - agent->follow.caught_up_ms > STUCK_MS &&
+           zclock_mono() - agent->follow.all_read_ms > STUCK_MS &&
            zclock_mono() - agent->follow.block_seen_ms > STUCK_MS &&
            agent_silent_ms(agent, STUCK_MS) > 0;
 }
@@ -400,7 +400,7 @@ static bool is_stuck(const struct agent *agent)
 void agent_blocks_beat(struct agent *agent)
 {
     if (!has_unread_blocks(agent))
-        agent->follow.caught_up_ms = zclock_mono();
+        agent->follow.all_read_ms = zclock_mono();
     if (is_stuck(agent)) {
         suspend(agent);
         agent_blocks_again(agent);

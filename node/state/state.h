@@ -105,7 +105,7 @@ struct agent_follow {
     int64_t read_ms;               /* when the latest block of the range was read; 0: none */
     int64_t ready_ms;              /* since when it follows the chain, after that */
     int64_t block_seen_ms;         /* when the latest block came while following; 0: none */
-    int64_t caught_up_ms;          /* when it last knew of no block that it had not read */
+    int64_t all_read_ms;           /* when it last knew of no block that it had not read */
     int64_t clock_off_ms;          /* this host's clock minus the chain's, beyond block times */
     bool clock_odd;                /* the latest block suggests that a clock is wrong */
     /* The chain has halted as planned, so neither this node nor its peers are at fault. */
