@@ -27,6 +27,8 @@ SCRIPTS = {
     "chaos_updates": "tests.chaos --build {build} --updates * --sample 3 --no-shrink",
     "chaos_mishaps": "tests.chaos --build {build} --seeds 3504,3511,3518,3532,3534,3591 --no-shrink",
     "chaos_signer": "tests.chaos --build {build} --seeds 3712,3713,3718,3723,3726 --no-shrink",
+    "chaos_old_faults": "tests.chaos --build {build} --released 6ac7082 --seeds 3532,3534,3591,100009,2000295,2001194 --no-shrink "
+                        "--expect key-watched,fresh-evidence,converges,version-is-content,placed-whole,plan-owns-request",
     "chaos_released": "tests.chaos --build {build} --released --seeds 1-100 --expect 7 --no-shrink",
 }
 

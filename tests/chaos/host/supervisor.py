@@ -99,7 +99,7 @@ class Driver:
     def find_installed(self) -> str:
         """Returns the name of the version that would be started; "" if its binary is missing or damaged."""
         binary = self.find_binary()
-        name = read_name(binary) if binary.exists() and binary.stat().st_size else ""
+        name = read_name(binary) if binary.exists() else ""
         return name if name in self.puppets.roles else ""
 
     def find_binary(self) -> Path:

@@ -50,8 +50,9 @@ def write_puppet(path: Path, name: str) -> None:
 
 
 def read_name(path: Path) -> str:
+    """A damaged file can be shorter than a name."""
     with path.open("rb") as file:
-        file.seek(-NAME_SIZE, os.SEEK_END)
+        file.seek(max(0, file.seek(0, os.SEEK_END) - NAME_SIZE))
         return file.read().decode(errors="replace").strip()
 
 
