@@ -11,7 +11,7 @@ foreach(name IN ITEMS reboot kills effects height)
 endforeach()
 foreach(name IN ITEMS late_exit height_all pool rolling quiet rehearse fork_late fork_dark fork_off fork_lacking fork_unfetched
         rolling_command fork_command switch_command sentries_halts sentries_return sentries_rolling services services_rolling services_late
-        services_hard)
+        services_hard open)
     stagger_script(fleet_${name} long 900 ON_CLOCK)
 endforeach()
 foreach(name IN ITEMS fork_systemd switch_systemd rolling_systemd copied_binary)
@@ -23,8 +23,6 @@ endif()
 foreach(name IN ITEMS kills_all effects_all)
     stagger_script(fleet_${name} sweep 1800 ON_CLOCK)
 endforeach()
-
-stagger_script(fleet_open long 1800 PROPERTIES COST 580)
 
 # They build the last release, and then start the clock themselves.
 stagger_script(fleet_fork_mixed real 1800)

@@ -1,7 +1,7 @@
 """Tests turns on a network that cannot pause validators, with keyless agents next to its nodes. Each node restarts in its turn,
 and never so many at once that one more failure would stop the chain.
 
-    STAGGER=build/dev/stagger python3 -m tests.fleet.open [--validators N]
+    STAGGER=build/dev/stagger python3 -m tests.support.on_clock python3 -m tests.fleet.open [--validators N]
 """
 import argparse
 import json
@@ -13,7 +13,7 @@ from tests.support.net import Devnet, need_stagger, poll
 
 VERSION = "v2"
 ERA = 256  # blocks from which the agents measure the block time
-SILENT_BLOCKS = 10
+SILENT_BLOCKS = 2
 
 
 class OpenHost(Host):
@@ -39,8 +39,8 @@ class OpenFleet(Fleet):
 
 
 def count_most_validators_down(fleet: Fleet, first: int) -> int:
-    """Returns the most validators that had missed SILENT_BLOCKS blocks in a row at one time. Single misses are normal on a busy
-    machine."""
+    """Returns the most validators that had missed SILENT_BLOCKS blocks in a row at one time. In real time, single misses are
+    normal on a busy machine."""
     runs, most = [0] * fleet.count, 0
     for height in range(first, fleet.net.height()):
         signatures = fleet.net.call(0, "block", height=str(height))["block"]["last_commit"]["signatures"]
@@ -56,7 +56,7 @@ def main() -> None:
     need_stagger()
     own_world()
     with Place(options.validators, cables=False) as place, \
-            OpenFleet(place, "100ms", [VERSION], patience_s=900) as fleet:
+            OpenFleet(place, "1s", [VERSION], patience_s=900) as fleet:
         fleet.wait_all_sign()
         key = fleet.net.public["validators"][1]["address"].upper()
         poll(lambda: fleet.hosts[1].talk({"command": "status"})["address"] == key, "the agent knows its new key", fleet.patience_s)
