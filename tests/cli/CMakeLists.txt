@@ -25,9 +25,9 @@ set_property(TEST test_genesis_cli PROPERTY ENVIRONMENT_MODIFICATION "ASAN_OPTIO
 
 stagger_pytest(test_turns run 600 test_turns.py ONLY Draws::test_recorded_network Draws::test_tables Distortions Worlds Usage
     TOOLS make_history feed_tool)
-stagger_pytest(test_turns_all long 900 test_turns.py TOOLS make_history feed_tool)
+stagger_pytest(test_turns_all sweep 900 test_turns.py TOOLS make_history feed_tool)
 stagger_pytest(test_watch_page run 600 test_watch_page.py TOOLS make_history feed_tool)
-stagger_pytest(test_watch_page_all long 900 test_watch_page.py TOOLS make_history feed_tool ENV PAGE_VALIDATORS=400)
+stagger_pytest(test_watch_page_all sweep 900 test_watch_page.py TOOLS make_history feed_tool ENV PAGE_VALIDATORS=400)
 stagger_pytest(test_watch_agents command 300 test_watch_agents.py EXCEPT Slow)
 stagger_pytest(test_watch_agents_slow long 300 test_watch_agents.py ONLY Slow)
 stagger_pytest(test_page_states long 600 test_page_states.py)

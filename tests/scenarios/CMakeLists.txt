@@ -2,7 +2,7 @@
 
 set(view_trace "VIEW_TRACE=$<TARGET_FILE:test_view_trace>")
 stagger_script(test_scenarios run 900 ENV "${view_trace}" PROPERTIES COST 60)
-stagger_script(test_scenarios_all long 1800 ENV "${view_trace}")
+stagger_script(test_scenarios_all sweep 1800 ENV "${view_trace}")
 stagger_script(test_upgrades run 300)
 stagger_script(test_upgrades_all sweep 7200)
 stagger_script(test_golden command 300)
@@ -19,6 +19,6 @@ stagger_pytest(test_open_sim command 300 test_open_sim.py)
 
 # Sweeps in parts, and seeds that nobody has run before: of the commit's own.
 stagger_pytest(test_shard run 300 test_shard.py ONLY Merge)
-stagger_pytest(test_shard_all long 600 test_shard.py)
+stagger_pytest(test_shard_all sweep 600 test_shard.py)
 stagger_script(fresh_seeds run 600)
-stagger_script(fresh_seeds_all long 900)
+stagger_script(fresh_seeds_all sweep 900)
