@@ -34,6 +34,13 @@ elseif(bench_lto)
     add_link_options(${CMAKE_C_COMPILE_OPTIONS_IPO})
 endif()
 
+# No compiler cache keeps a link, and gold makes those of the tests in a third of the time.
+include(CheckLinkerFlag)
+check_linker_flag(C -fuse-ld=gold HAS_GOLD)
+if(HAS_GOLD AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND NOT STAGGER_PORTABLE)
+    set(quick_linker -fuse-ld=gold)
+endif()
+
 # Runs the tests with the label `sweep` that have not passed since the program last changed, so it can continue where it was stopped.
 add_custom_target(sweeps)
 
@@ -97,6 +104,7 @@ function(stagger_executable name sources libs)
     endforeach()
     add_executable(${name} ${first} ${parts})
     stagger_compiled(${name} "${libs}" -O0)
+    target_link_options(${name} PRIVATE ${quick_linker})
     if(NOT name IN_LIST slow_tests)
         add_dependencies(first ${name})
     endif()
@@ -203,8 +211,9 @@ endfunction()
 # For tests that let the devnet choose its ports, and give them back between a stop and a start.
 set(devnet_ports RESOURCE_LOCK devnet_ports)
 
-# For tests that play stories of the chaos test on all processors.
-set(stories RESOURCE_LOCK stories PROCESSORS 2 COST 400)
+# For tests that play stories of the chaos test on all processors. They run one after the other, so they have to begin early. With
+# PROCESSORS 2 they would come last, since ctest gives each slot that becomes free to a test that needs only one.
+set(stories RESOURCE_LOCK stories COST 1000)
 
 # The searches, which mutations/ builds once more with broken variants.
 set(upgrade_worlds coord/test_upgrade_worlds.c coord/upgrade_scenes.c coord/upgrade_search.c coord/upgrade_world.c

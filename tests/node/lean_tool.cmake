@@ -13,10 +13,11 @@ foreach(name IN ITEMS protobuf-c czmq zmq sodium jansson secp256k1 z crypto bsd 
     list(APPEND archives "${LEAN_${name}_ARCHIVE}")
 endforeach()
 
-# The project's libraries are named by their files, since as targets they would bring the shared libraries along.
+# The project's libraries are named by their files, since as targets they would bring the shared libraries along. It takes the usual
+# linker, whose way with unresolved functions it relies on.
 stagger_executable(lean_runtime_tool runtime_tool.c
     "$<TARGET_FILE:stagger_node>;$<TARGET_FILE:stagger_proto>;$<TARGET_FILE:stagger_coord>;${archives};-l:libstdc++.a;m")
 add_dependencies(lean_runtime_tool stagger_node)
 target_include_directories(lean_runtime_tool PRIVATE "$<TARGET_PROPERTY:runtime_tool,INCLUDE_DIRECTORIES>")
 target_link_options(lean_runtime_tool PRIVATE "$<TARGET_PROPERTY:runtime_tool,LINK_OPTIONS>" -no-pie -static-libgcc
-    -Wl,--unresolved-symbols=ignore-all)
+    -fuse-ld=bfd -Wl,--unresolved-symbols=ignore-all)

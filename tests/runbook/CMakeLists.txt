@@ -2,5 +2,5 @@
 
 stagger_script(runbook_quick run 300)
 foreach(part IN ITEMS care follower network upgrade validator)
-    stagger_script(runbook_${part} long 1800)
+    stagger_script(runbook_${part} long 1800 PROPERTIES COST 200)
 endforeach()
