@@ -1,19 +1,24 @@
 # The runtime on its own, driven through tests/node/runtime_tool.c: drivers, hooks, backups and rollbacks.
 
-foreach(name IN ITEMS process preupgrade backup live_backup command services docker_faults systemd)
+# Tests that start the tool thousands of times take a copy that starts faster: see tests/node/lean_tool.cmake.
+set(lean_tools TOOLS runtime_tool fault_injector)
+if(TARGET lean_runtime_tool)
+    set(lean_tools TOOLS fault_injector ENV "RUNTIME_TOOL=$<TARGET_FILE:lean_runtime_tool>")
+endif()
+
+foreach(name IN ITEMS process preupgrade backup restore command)
+    stagger_pytest(test_runtime_${name} run 900 test_runtime_${name}.py ${lean_tools})
+endforeach()
+foreach(name IN ITEMS live_backup services docker_faults systemd)
     stagger_pytest(test_runtime_${name} run 900 test_runtime_${name}.py TOOLS runtime_tool systemd_standin)
 endforeach()
 # It needs root and docker.io (setup-debian.sh --real), and takes four minutes.
 stagger_pytest(test_runtime_docker real 900 test_runtime_docker.py TOOLS runtime_tool systemd_standin)
 
 set(tools TOOLS runtime_tool fault_injector)
-stagger_pytest(test_runtime_restore run 600 test_runtime_restore.py ${tools})
 stagger_pytest(test_runtime_output run 120 test_runtime_output.py EXCEPT Flood ${tools})
 stagger_pytest(test_runtime_output_flood long 120 test_runtime_output.py ONLY Flood ${tools} PROPERTIES RUN_SERIAL ON)
 
-if(TARGET lean_runtime_tool) # see tests/node/lean_tool.cmake
-    set(tools TOOLS fault_injector ENV "RUNTIME_TOOL=$<TARGET_FILE:lean_runtime_tool>")
-endif()
-stagger_script(test_runtime_sweep run 600 ${tools})
-stagger_script(test_runtime_sweep_all sweep 5400 ${tools})
-stagger_script(test_runtime_sweep_twice sweep 5400 ${tools})
+stagger_script(test_runtime_sweep run 600 ${lean_tools})
+stagger_script(test_runtime_sweep_all sweep 5400 ${lean_tools})
+stagger_script(test_runtime_sweep_twice sweep 5400 ${lean_tools})
