@@ -18,6 +18,7 @@ SEEDS = 200
 SOUND_SEEDS = 3
 RANDOM_WORLDS = 1500
 OPEN_WORLDS = 20000
+DEPTHS = ("1", "2", "3")
 Found = str | None  # the violation that was found, or None
 
 
@@ -74,11 +75,16 @@ def run_open_worlds(program: str, number: int, _: str) -> Found:
     return found[1] if done.returncode == 1 and found else None
 
 
-def run_host_model(program: str, number: int, _: str) -> Found:
+def run_host_model(program: str, number: int, options: str) -> Found:
     """Runs the search of a host, of its owner, of a version's life or of small groups, and returns the invariant that is violated."""
-    done = run_with_variant(number, program)
+    done = run_with_variant(number, program, *options.split())
     found = re.match(r"VIOLATION of ([a-z-]+):", done.stdout)
     return found[1] if done.returncode == 1 and found else None
+
+
+def deepen_host_model(program: str, number: int, _: str) -> Found:
+    """Runs ever deeper searches of a host or of small groups, since a shallow one catches most variants in a fraction of the time."""
+    return next((found for depth in DEPTHS if (found := run_host_model(program, number, depth))), None)
 
 
 def run_chaos(program: str, number: int, options: str) -> Found:
@@ -104,8 +110,8 @@ def units(programs: str, number: int, _: str) -> Found:
     return None
 
 
-CATCHERS = {"simulator": run_simulator, "search": run_search, "worlds": run_worlds, "open": run_open_worlds, "host": run_host_model,
-            "group": run_host_model, "owner": run_host_model, "life": run_host_model, "chaos": run_chaos, "units": units}
+CATCHERS = {"simulator": run_simulator, "search": run_search, "worlds": run_worlds, "open": run_open_worlds, "host": deepen_host_model,
+            "group": deepen_host_model, "owner": run_host_model, "life": run_host_model, "chaos": run_chaos, "units": units}
 
 
 def is_of_turns(variant: variants.Variant) -> bool:
@@ -137,7 +143,7 @@ def main(catcher: str, program: str, names: list[str]) -> int:
             print(f"{'SURVIVED' if found is None else 'caught  '} {variant.name:<21} {found or ''}{options and ': ' + options}", flush=True)
             if names:
                 print(f"repeat: STAGGER_VARIANT={variant.number} {format_command(catcher, program, options)}")
-            sound |= {options} if catcher in ("simulator", "units", "chaos") else set()
+            sound |= {options} if catcher in ("simulator", "units", "host", "group", "chaos") else set()
     alarms = [f"FALSE ALARM {found}: {options}" for options in sorted(sound) if (found := CATCHERS[catcher](program, 0, options))]
     print("\n".join([*alarms, f"{tried} variants, {missed + len(alarms)} failures"]))
     return 1 if missed or alarms or not tried else 0
