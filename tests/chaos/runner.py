@@ -1,5 +1,6 @@
 """Runs stories in sandboxes, one on each processor at a time, and judges them."""
 import copy
+import fcntl
 import hashlib
 import os
 import re
@@ -98,18 +99,22 @@ class Runner:
         """Returns a devnet that is old enough for turns. It is kept until the devnet's sources or the chain's options change."""
         chain = network.CHAINS[chain_name]
         folder = self.templates / f"{chain_name}-{hashlib.sha256(f'{self.devnet_digest} {chain}'.encode()).hexdigest()[:12]}"
-        if not folder.exists():
-            self.templates.mkdir(exist_ok=True)
-            with tempfile.TemporaryDirectory(dir=self.templates) as new:
-                make = partial(Sandbox, partial(make_template, chain), self.files, self.processors[-1], Path(new))
-                failure = make().collect()
-                if isinstance(failure, Failure):  # a rare race of the clock with the devnet's end says nothing about the program
-                    failure = make().collect()
-                if isinstance(failure, Failure):
-                    raise RuntimeError(f"no devnet for {chain_name}: {failure.text}")  # noqa: TRY004
-                if not folder.exists():
-                    Path(shutil.copytree(new, f"{new}.whole", symlinks=True)).rename(folder)
+        self.templates.mkdir(exist_ok=True)
+        with Path(f"{folder}.lock").open("w") as lock:  # runs that need the same one wait for each other
+            fcntl.lockf(lock, fcntl.LOCK_EX)
+            if not folder.exists():
+                self.create_template(chain_name, folder)
         return folder
+
+    def create_template(self, chain_name: str, folder: Path) -> None:
+        with tempfile.TemporaryDirectory(dir=self.templates) as new:
+            make = partial(Sandbox, partial(make_template, network.CHAINS[chain_name]), self.files, self.processors[-1], Path(new))
+            failure = make().collect()
+            if isinstance(failure, Failure):  # a rare race of the clock with the devnet's end says nothing about the program
+                failure = make().collect()
+            if isinstance(failure, Failure):
+                raise RuntimeError(f"no devnet for {chain_name}: {failure.text}")  # noqa: TRY004
+            Path(shutil.copytree(new, f"{new}.whole", symlinks=True)).rename(folder)
 
     def start(self, story: Story, slot: int, patience_s: float) -> Sandbox:
         files = {**self.files, str(network.TEMPLATE): self.find_template(story.complete_host()["chain"])}
