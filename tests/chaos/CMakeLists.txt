@@ -19,10 +19,11 @@ stagger_script(chaos_twice run 600)
 stagger_script(chaos_quiet run 600)
 
 # Each of these keeps all processors busy, so they run one after the other, next to the tests that wait.
-foreach(name IN ITEMS network mended mishaps signer dry_runs kills as_released updates old_faults)
+foreach(name IN ITEMS network mended mishaps signer dry_runs kills as_released updates)
     stagger_script(chaos_${name} long 1800 PROPERTIES ${stories})
 endforeach()
 
 stagger_script(chaos_mended_all sweep 3600)
 stagger_script(chaos_calm sweep 1800)
 stagger_script(chaos_released sweep 1800)
+stagger_script(chaos_old_faults sweep 1800)

@@ -3,7 +3,7 @@ import pytest
 
 from tests.support.scripts import run_script
 
-# Each of these stories has once shown a fault. `long` plays a sample, and `seeds` all.
+# Each of these stories has once shown a fault. `long` plays ten of one host, and `seeds` all.
 MENDED = ("35,81,1225,2501,2528,2529,2607,2626,2642,2648,2666,2867,3161,770140,770271,"
           "85,116,175,193,233,2789,2835,2937,3401-3413,10157,10219,10251,"
           "10003,10009,10015,10019,10024,10039,10045,10081,10113,10116,10118,10120,10124,10160,10299,"
@@ -17,7 +17,7 @@ SCRIPTS = {
     "chaos_few": "tests.chaos --build {build} --seeds 20,30,39,58,239,632 --no-shrink",
     "chaos_twice": "tests.chaos --build {build} --seeds 698,766 --twice --no-shrink",
     "chaos_network": "tests.chaos --build {build} --seeds 10004-10006 --no-shrink",
-    "chaos_mended": "tests.chaos --build {build} --no-shrink --seeds " + ",".join(MENDED.split(",")[::8]),
+    "chaos_mended": "tests.chaos --build {build} --no-shrink --seeds 35,116,2642,3431-3433,1000341,1000788,1940106,1960454",
     "chaos_mended_all": "tests.chaos --build {build} --no-shrink --seeds " + MENDED,
     "chaos_dry_runs": "tests.chaos --build {build} --seeds 3341-3356 --no-shrink",
     "chaos_quiet": "tests.chaos --build {build} --calm sentry-kira --no-shrink",

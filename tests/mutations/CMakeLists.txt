@@ -63,5 +63,5 @@ if(TARGET chaos_puppet) # the program's own main(), with the broken files in pla
     add_executable(broken_stagger $<TARGET_OBJECTS:stagger>)
     target_link_libraries(broken_stagger PRIVATE broken_node broken_core stagger_node stagger_sim)
     add_dependencies(broken_stagger stagger)
-    stagger_script(chaos_broken long 1800 PROPERTIES COST 2000) # it plays one story at a time
+    stagger_script(chaos_broken sweep 1800)
 endif()
