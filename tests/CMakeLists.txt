@@ -41,7 +41,7 @@ if(HAS_GOLD AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND NOT STAGGER_PORTABLE)
     set(quick_linker -fuse-ld=gold)
 endif()
 
-# Runs the tests with the label `sweep` that have not passed since the program last changed, so it can continue where it was stopped.
+# Runs the tests with the label `sweep`, and the slow units, that have not passed since the program last changed, so it can continue where it was stopped.
 add_custom_target(sweeps)
 
 function(stagger_sweep name)
@@ -54,7 +54,8 @@ function(stagger_sweep name)
 endfunction()
 
 # Each of these units, commands and models takes several seconds of a processor, or waits for a minute. They get the second label `slow`,
-# so that `sh tests/run.sh` leaves them to `sh tests/run.sh more`.
+# so that `sh tests/run.sh` leaves them to `sh tests/run.sh more`. That runs the units only under sanitizers, where some take a sample of
+# their cases (support/effort.h). So these are also among the sweeps.
 set(slow_tests
     test_chain_cli test_cli test_devnet_chain test_devnet_replies test_docs test_genesis test_genesis_cli test_genesis_hostile test_header
     test_help test_journal_crash test_journal_flip test_keys_command test_light test_light_fixtures test_model test_open_oracle test_query
@@ -72,7 +73,7 @@ function(stagger_test_properties name label timeout)
     if(name IN_LIST slow_tests)
         set_property(TEST ${name} APPEND PROPERTY LABELS slow)
     endif()
-    if(label STREQUAL "sweep")
+    if(label STREQUAL "sweep" OR (label STREQUAL "unit" AND name IN_LIST slow_tests))
         stagger_sweep(${name})
     endif()
 endfunction()

@@ -21,7 +21,7 @@ set -eu
 case "${1-}" in
 "") options="" target=first builds=dev runs=first ;;
 more) options=--lints target=all builds="dev san release" runs="gate unit" ;;
-long) options=--real target=all builds="dev san" runs="long san" ;;
+long) options=--real target=all builds="dev san" runs="san long" ;;
 seeds) options="" target=chaos_tools builds=dev runs="" ;;
 real) options=--real target=all builds="dev fuzz cov package-arm64" runs=real ;;
 *)
@@ -60,9 +60,8 @@ fi
 [ "${1-}" != real ] || exec python3 -B -m tests.tools.resume "$runs"
 for preset in $runs; do
     case "$preset" in
-    unit) jobs=$(($(nproc) + 2)) ;; # two units wait for a minute
     long) jobs=$(($(nproc) + 4)) ;; # some networks wait for ten minutes in real time
-    *) jobs=$(($(nproc) + 1)) ;;    # networks mostly wait
+    *) jobs=$(($(nproc) + 2)) ;;    # many tests mostly wait
     esac
     set -- --preset "$preset" -j"$jobs" --output-on-failure --no-tests=error --no-label-summary
     case "${CI-}" in
