@@ -5,8 +5,8 @@
 #                               cores, once the packages are installed
 #     sh tests/run.sh more      what a commit must pass beyond that (.ci/run): the slow ones, lints, simulated networks, broken variants of
 #                               the rules, agents in turns, forks and switches, the package, the preset release, and all units under sanitizers
-#     sh tests/run.sh long      networks of processes, most of them on a virtual clock: upgrades, kills, the runbook; long
-#                               searches, and commands under sanitizers; 40 minutes to two hours on two cores
+#     sh tests/run.sh long      networks of processes, most of them on a virtual clock: upgrades, kills, the runbook; before them,
+#                               commands under sanitizers; up to an hour on two cores, once everything is built
 #     sh tests/run.sh seeds     all stories of the chaos test, then the other sweeps over seeds and moments; it takes hours, and
 #                               continues where it was stopped
 #     sh tests/run.sh real      real nodes and programs: gaiad, wasmd, tmkms, sekaid, simd, CometBFT, cosmovisor, dockerd, systemd, serf,

@@ -1,6 +1,6 @@
 # The sweeps start runtime_tool some 100,000 times, and loading its 60 shared libraries would take half of their time. So they get a
 # copy that has the libraries for files and processes linked in. The functions of the others (HTTP, D-Bus, jq) stay unresolved: a
-# call of one crashes the tool, which fails the sweep.
+# call of one crashes the tool, which fails the test.
 if(STAGGER_SANITIZE OR STAGGER_FUZZ OR STAGGER_COVERAGE OR STAGGER_PORTABLE)
     return()
 endif()
@@ -13,8 +13,8 @@ foreach(name IN ITEMS protobuf-c czmq zmq sodium jansson secp256k1 z crypto bsd 
     list(APPEND archives "${LEAN_${name}_ARCHIVE}")
 endforeach()
 
-# The project's libraries are named by their files, since as targets they would bring the shared libraries along. It takes the usual
-# linker, whose way with unresolved functions it relies on.
+# The project's libraries are named by their files, since as targets they would bring the shared libraries along. It is linked by
+# GNU ld, since linkers differ in what they make of an unresolved function.
 stagger_executable(lean_runtime_tool runtime_tool.c
     "$<TARGET_FILE:stagger_node>;$<TARGET_FILE:stagger_proto>;$<TARGET_FILE:stagger_coord>;${archives};-l:libstdc++.a;m")
 add_dependencies(lean_runtime_tool stagger_node)
