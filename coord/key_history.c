@@ -389,3 +389,9 @@ uint64_t key_find_covered_height(const struct key_history *history)
             height = history->notes[i].highest.height;
     return height_before(height_at(height), 1).n;
 }
+
+uint64_t key_find_noted_height(const struct key_history *history, int64_t now_ms)
+{
+    bool has_restored_note = now_ms < history->keeps_notes_until_ms && history->note_count > 0;
+    return has_restored_note ? history->notes[0].highest.height : 0;
+}

@@ -129,6 +129,9 @@ bool key_judge(const struct key_history *history, struct key_signature *foreign)
 bool key_knows_state(const struct key_history *history);
 /* Returns the height up to which no signature is in question. */
 uint64_t key_find_covered_height(const struct key_history *history);
+/* Returns the height from which old blocks have to be searched for the previous agent's note; 0 if it has left none, or the time for that is
+ * over. The note holds whatever the file shows now. */
+uint64_t key_find_noted_height(const struct key_history *history, int64_t now_ms);
 /* Returns the time after which a node that is down or syncing cannot have signed. */
 struct instant key_find_idle_since(const struct key_history *history);
 

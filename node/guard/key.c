@@ -1,7 +1,7 @@
 /* Watches whether the node's key signs on a different host: feeds coord/key_history.h, and keeps its verdict.
  *
  * Every commit that the agent reads is judged. While the node shows the chain's latest blocks, the feed's are all there are. Otherwise the
- * node is read each second, and every source is asked (key_scan.h). */
+ * node is read each second, and every source is asked (key_scan.h). So it is too while old blocks are searched for the previous agent's note. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -224,12 +224,13 @@ void key_ask_sources(struct agent *agent)
     bool is_open = guard_signs_elsewhere(agent);
     int64_t pace_ms = agent_pace_ms(agent), now_ms = zclock_mono();
     bool hastes = is_open || now_ms < key->hastes_until_ms || pace_ms < READ_MS;
-    const struct key_scan_wish wish = {.above =
-                                           is_open ? 0 : key_find_covered_height(&key->history),
-                                       .pace_ms = pace_ms,
-                                       .interval_ms = hastes ? READ_MS : pace_ms,
-                                       .own_height = latest->height,
-                                       .own_time = latest->block_time};
+    const struct key_scan_wish wish = {
+        .above = is_open ? 0 : key_find_covered_height(&key->history),
+        .noted = is_open ? 0 : key_find_noted_height(&key->history, now_ms),
+        .pace_ms = pace_ms,
+        .interval_ms = hastes ? READ_MS : pace_ms,
+        .own_height = latest->height,
+        .own_time = latest->block_time};
     key_scan_ask(key->scan, &wish);
 }
 
@@ -315,6 +316,7 @@ void guard_poll_key(struct agent *agent)
     if (key->ticket != 0 && now_ms - key->reading.at_ms >= ANSWER_MS)
         on_node_answered(agent, NULL);
     if (guard_signs_elsewhere(agent) || key_awaits_reading(&key->history) ||
+        key_find_noted_height(&key->history, now_ms) > 0 ||
         (!is_current && (!idles || now_ms - key->reading.at_ms >= READ_IDLE_CHAIN_MS)))
         begin_reading(agent);
 }
@@ -352,6 +354,11 @@ void guard_take_commit(struct agent *agent, const struct feed_commit *shown)
     key->current_ms = reading.at_ms;
     key->hastes_until_ms = 0;
     key->has_seen_node_run = true;
+    /* The file was read after that answer. If the node has gone on since, it would seem that someone else has raised the file (H1). */
+    if (reading.file.height > reading.height + 1) {
+        wake_set(key->wake, 0);
+        return;
+    }
     wake_stop(key->wake);
     key_end_reading(agent, &reading);
 }

@@ -196,15 +196,15 @@ void key_scan_take_commit(struct key_scan *scan, const struct feed_commit *shown
 static void continue_with_next_commit(struct source *source)
 {
     struct source_memory *seen = &source->seen;
-    uint64_t above = source->scan->wish.above;
+    uint64_t above = source->scan->wish.above, noted = source->scan->wish.noted;
     if (source->height > 0)
         seen->read_to = source->height;
     if (seen->read_from == 0)
         seen->read_from = source->height;
-    bool has_loaded_note =
-        zclock_mono() < source->scan->config.history->keeps_notes_until_ms && above > 0;
-    uint64_t next =
-        height_before(height_at(seen->head), has_loaded_note ? NOTE_BLOCKS : KEY_QUIET_BLOCKS).n;
+    uint64_t next = height_before(height_at(seen->head), KEY_QUIET_BLOCKS).n;
+    uint64_t oldest = height_before(height_at(seen->head), NOTE_BLOCKS).n;
+    if (noted > 0 && noted < next)
+        next = noted > oldest ? noted : oldest;
     if (next <= above)
         next = above + 1 < seen->head ? above + 1 : seen->head - 1;
     if (next <= seen->read_to)

@@ -50,6 +50,7 @@ struct key_scan_config {
 /* What a round is asked for. */
 struct key_scan_wish {
     uint64_t above;      /* signatures up to this height need no judging */
+    uint64_t noted;      /* old blocks from this height on are searched too; 0: none */
     int64_t pace_ms;     /* between two blocks */
     int64_t interval_ms; /* a source whose latest round began within this time is left alone */
     uint64_t own_height; /* the own node's latest block; 0: it does not answer */

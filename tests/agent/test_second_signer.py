@@ -10,6 +10,7 @@ import unittest
 from tests.runbook.world import World
 from tests.support.agent_case import Proxy
 from tests.support.net import STAGGER, need_stagger
+from tests.support.rpc_server import RpcError
 from tests.support.spare import STATE, Spare, read_signed_height
 
 REFUSED = 2
@@ -259,19 +260,58 @@ class Outage(Case):
         self.world.until((self.agent.dir / "key-note.json").exists, "the agent has noted where the state stands")
         self.agent.kill()
         self.set_last_block("all")
-        self.net.next_blocks(15, 1)
+        self.net.next_blocks(40, 1)  # more than a new agent reads anyway
         self.agent.start()
 
-    def test_the_next_agent_sees_the_spare(self):
+    def let_the_spare_take_over(self):
         self.cut_off()
         self.spare.start(next_to_node=True)
         self.net.next_blocks(10, 1)  # its first signatures are of old heights, and reach no block
         signs_since = time.monotonic() * 1000
         self.world.until(lambda: (note := self.agent.dir / "key-note.json").exists() and json.loads(note.read_text())["until_ms"] > signs_since,
                          "the note covers the spare's signatures")
-        self.heal_without_an_agent()
+
+    def assert_node_is_killed(self):
         self.await_alarm()
         self.world.until(lambda: "is stopped at once" in self.agent.log(), "the node is killed")
+
+    def test_the_next_agent_sees_the_spare(self):
+        self.let_the_spare_take_over()
+        self.heal_without_an_agent()
+        self.assert_node_is_killed()
+
+    def test_it_does_so_while_the_signing_state_stands_still(self):
+        """The node has caught up, and has not voted yet. The agent is given a copy of the state, so that it stays like that."""
+        self.let_the_spare_take_over()
+        self.agent.kill()
+        (self.home / "data/still.json").write_text((self.home / STATE).read_text())
+        config = self.home / "config/config.toml"
+        others = [line for line in config.read_text().splitlines() if not line.startswith("priv_validator_state_file")]
+        config.write_text("\n".join(['priv_validator_state_file = "data/still.json"', *others, ""]))
+        self.heal_without_an_agent()
+        self.assert_node_is_killed()
+
+    def test_it_does_so_if_the_node_is_busy_at_first(self):
+        """The node refuses old blocks. For a while, its new ones arrive when its signing state is several blocks further."""
+        def answer_busily(params, result):
+            if is_busy and 0 < int(params.get("height") or 0) <= healed_at:
+                raise RpcError("busy")
+            if is_late:
+                self.net.next_blocks(3, 1)
+            return result
+        self.let_the_spare_take_over()
+        self.spare.stop()
+        healed_at, is_busy, is_late = self.world.head(), True, False
+        proxy = self.enterContext(Proxy(self.net.urls[0], dict.fromkeys(("commit", "block"), answer_busily)))
+        self.agent.write(chain__node=proxy.here)
+        self.heal_without_an_agent()
+        self.await_signing()
+        is_late = True
+        self.net.next_blocks(20, 1)
+        is_late = False
+        self.net.next_blocks(20, 1)
+        is_busy = False
+        self.assert_node_is_killed()
 
     def test_the_next_agent_stops_nothing_without_a_spare(self):
         self.cut_off()
