@@ -1,7 +1,7 @@
 /* Watches whether the node's key signs on a different host: feeds coord/key_history.h, and keeps its verdict.
  *
  * Every commit that the agent reads is judged. While the node shows the chain's latest blocks, the feed's are all there are. Otherwise the
- * node is read each second, and every source is asked (key_scan.h). So it is too while old blocks are searched for the previous agent's note. */
+ * node is read each second, and every source is asked (key_scan.h). That is also done while old blocks are searched for the previous agent's note. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
