@@ -212,9 +212,9 @@ endfunction()
 # For tests that let the devnet choose its ports, and give them back between a stop and a start.
 set(devnet_ports RESOURCE_LOCK devnet_ports)
 
-# For tests that play stories of the chaos test on all processors. They run one after the other, so they have to begin early. With
-# PROCESSORS 2 they would come last, since ctest gives each slot that becomes free to a test that needs only one.
-set(stories RESOURCE_LOCK stories COST 1000)
+# For tests that play stories of the chaos test on all processors. A story yields its processor at each step, so next to other networks it
+# takes ten times as long, and can reach its limit of time.
+set(stories RUN_SERIAL ON)
 
 # The searches, which mutations/ builds once more with broken variants.
 set(upgrade_worlds coord/test_upgrade_worlds.c coord/upgrade_scenes.c coord/upgrade_search.c coord/upgrade_world.c

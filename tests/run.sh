@@ -6,9 +6,9 @@
 #     sh tests/run.sh more      what a commit must pass beyond that (.ci/run): the slow ones, lints, simulated networks, broken variants of
 #                               the rules, agents in turns, forks and switches, the package, the preset release, and all units under sanitizers
 #     sh tests/run.sh long      networks of processes, most of them on a virtual clock: upgrades, kills, the runbook; before them,
-#                               commands under sanitizers; up to an hour on two cores, once everything is built
-#     sh tests/run.sh seeds     all stories of the chaos test, then the other sweeps over seeds and moments; it takes hours, and
-#                               continues where it was stopped
+#                               the quick commands under sanitizers; about an hour on two slow cores, once everything is built
+#     sh tests/run.sh seeds     all stories of the chaos test, then the other sweeps over seeds and moments, and all commands under
+#                               sanitizers; it takes hours, and continues where it was stopped
 #     sh tests/run.sh real      real nodes and programs: gaiad, wasmd, tmkms, sekaid, simd, CometBFT, cosmovisor, dockerd, systemd, serf,
 #                               earlier releases; those that are missing are built first, with Go and cargo (tests/real/README.md). It also
 #                               builds the presets that no other suite does, continues where it was stopped, and ends with one table
@@ -21,8 +21,8 @@ set -eu
 case "${1-}" in
 "") options="" target=first builds=dev runs=first ;;
 more) options=--lints target=all builds="dev san release" runs="gate unit" ;;
-long) options=--real target=all builds="dev san" runs="san long" ;;
-seeds) options="" target=chaos_tools builds=dev runs="" ;;
+long) options=--real target=all builds="dev san" runs="command long" ;;
+seeds) options="" target=chaos_tools builds=dev runs=san ;;
 real) options=--real target=all builds="dev fuzz cov package-arm64" runs=real ;;
 *)
     echo "usage: sh tests/run.sh [more|long|seeds|real]" >&2
@@ -55,7 +55,9 @@ if [ "${1-}" = seeds ]; then
     python3 -B -m tests.chaos --all --resume --logs build/dev/chaos/logs
     sh tests/setup-debian.sh --real
     cmake --build --preset dev
-    exec cmake --build --preset dev --target sweeps -- -k 0
+    cmake --build --preset dev --target sweeps -- -k 0
+    cmake --preset san
+    cmake --build --preset san
 fi
 [ "${1-}" != real ] || exec python3 -B -m tests.tools.resume "$runs"
 for preset in $runs; do

@@ -18,7 +18,6 @@ stagger_script(chaos_few run 600)
 stagger_script(chaos_twice run 600)
 stagger_script(chaos_quiet run 600)
 
-# Each of these keeps all processors busy, so they run one after the other, next to the tests that wait.
 foreach(name IN ITEMS network mended mishaps signer dry_runs kills as_released updates)
     stagger_script(chaos_${name} long 1800 PROPERTIES ${stories})
 endforeach()

@@ -14,7 +14,7 @@ stagger_pytest(test_sim_page command 120 test_sim_page.py)
 stagger_pytest(test_sim_answers command 600 test_sim_answers.py)
 stagger_pytest(test_sim_planning command 300 test_sim_planning.py)
 stagger_pytest(test_sim_summary run 300 test_sim_summary.py)
-stagger_pytest(test_sim_options long 900 test_sim_options.py)
+stagger_pytest(test_sim_options sweep 900 test_sim_options.py)
 stagger_pytest(test_open_sim command 300 test_open_sim.py)
 
 # Sweeps in parts, and seeds that nobody has run before: of the commit's own.
