@@ -11,8 +11,9 @@
  *       | <---------------------- COMMITTED {height 43} - |   its record lies in the block log
  *
  * HELLO is the sign of life: who has been silent for DEVNET_SILENT_MS, or whose connection is gone, is absent; it
- * is neither asked for votes nor a proposer. Of two that name the same node the latest counts. A node that hears
- * no COMMITTED for so long knows that the chain process is away; ZeroMQ connects again by itself, and the next
+ * is neither asked for votes nor a proposer. Of two that name the same node the latest counts. But one that is not
+ * ready does not take the place back from one that is, so a node that is cut off silences no spare. A node that hears
+ * no COMMITTED for DEVNET_SILENT_MS knows that the chain process is away; ZeroMQ connects again by itself, and the next
  * HELLO gives the node its place back. What was asked before it came is asked again.
  *
  * A chain process makes several chains, each with a genesis and a block log of its own; a node is on one. Who has signed

@@ -266,7 +266,9 @@ class Outage(Case):
     def let_the_spare_take_over(self):
         self.cut_off()
         self.spare.start(next_to_node=True)
-        self.net.next_blocks(10, 1)  # its first signatures are of old heights, and reach no block
+        since = self.world.head()
+        self.world.until(lambda: self.world.signs(since), "the spare's signatures reach the blocks")
+        self.net.next_blocks(10, 1)  # the agent dates a note by the blocks' times too, which are a little earlier
         signs_since = time.monotonic() * 1000
         self.world.until(lambda: (note := self.agent.dir / "key-note.json").exists() and json.loads(note.read_text())["until_ms"] > signs_since,
                          "the note covers the spare's signatures")

@@ -149,13 +149,17 @@ static void on_hello(struct chain_process *p, const struct devnet_peer *peer,
                        c->peers.count);
         return;
     }
+    struct devnet_frame frame = {.kind = FRAME_COMMITTED,
+                                 .committed = {store_head(c->state.store)}};
+    if (chain_peers_must_yield(&c->peers, peer, hello, zclock_mono())) {
+        (void)devnet_wire_send(p->socket, peer, &frame);
+        return;
+    }
     bool was = c->peers.list[hello->node].ready;
     bool another = chain_peers_hello(&c->peers, peer, hello, c->asked, zclock_mono());
     if (another || was != hello->ready)
         chain_say_some(c, "node %" PRIu32 " is %s, at block %" PRId64, hello->node,
                        hello->ready ? "ready" : "there", hello->height);
-    struct devnet_frame frame = {.kind = FRAME_COMMITTED,
-                                 .committed = {store_head(c->state.store)}};
     (void)chain_tell(c, hello->node, &frame);
     chain_poll(c, hello->node);
 }

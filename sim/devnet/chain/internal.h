@@ -44,7 +44,8 @@
 /* --- who is there --- */
 
 struct chain_peer {
-    struct devnet_peer peer; /* size 0: none */
+    struct devnet_peer peer;      /* size 0: none */
+    struct devnet_peer displaced; /* who spoke for this node before */
     int64_t heard_ms;
     int64_t height;    /* of the last block that it had then */
     int64_t barred;    /* it has signed so high elsewhere, and signs nothing up to there */
@@ -57,6 +58,9 @@ struct chain_peers {
 };
 
 uint32_t chain_peers_find(const struct chain_peers *peers, const struct devnet_peer *peer);
+/* Returns whether the sender has to leave the place to the one that has displaced it, because only that one would sign. */
+bool chain_peers_must_yield(const struct chain_peers *peers, const struct devnet_peer *peer,
+                            const struct devnet_hello *hello, int64_t now_ms);
 /* Whoever spoke for this node before has lost its place; returns whether that is so. asked: the last height for which this
  * chain wanted signatures; one above it is of another chain. */
 bool chain_peers_hello(struct chain_peers *peers, const struct devnet_peer *peer,

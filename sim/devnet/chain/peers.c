@@ -3,15 +3,26 @@
 
 #include "sim/devnet/chain/internal.h"
 
+static bool is_same_peer(const struct devnet_peer *known, const struct devnet_peer *peer)
+{
+    return known->size > 0 && known->size == peer->size &&
+           memcmp(known->bytes, peer->bytes, peer->size) == 0;
+}
+
 uint32_t chain_peers_find(const struct chain_peers *peers, const struct devnet_peer *peer)
 {
-    for (uint32_t i = 0; i < peers->count; i++) {
-        const struct devnet_peer *known = &peers->list[i].peer;
-        if (known->size > 0 && known->size == peer->size &&
-            memcmp(known->bytes, peer->bytes, peer->size) == 0)
+    for (uint32_t i = 0; i < peers->count; i++)
+        if (is_same_peer(&peers->list[i].peer, peer))
             return i;
-    }
     return UINT32_MAX;
+}
+
+bool chain_peers_must_yield(const struct chain_peers *peers, const struct devnet_peer *peer,
+                            const struct devnet_hello *hello, int64_t now_ms)
+{
+    assert(hello->node < peers->count);
+    return !hello->ready && is_same_peer(&peers->list[hello->node].displaced, peer) &&
+           chain_peers_present(peers, hello->node, INT64_MAX, now_ms);
 }
 
 bool chain_peers_hello(struct chain_peers *peers, const struct devnet_peer *peer,
@@ -24,7 +35,7 @@ bool chain_peers_hello(struct chain_peers *peers, const struct devnet_peer *peer
     if (before != UINT32_MAX && another)
         peers->list[before] = (struct chain_peer){0}; /* one connection is one node */
     if (another)
-        *place = (struct chain_peer){.peer = *peer};
+        *place = (struct chain_peer){.peer = *peer, .displaced = place->peer};
     place->heard_ms = now_ms;
     place->height = hello->height;
     place->ready = hello->ready;
