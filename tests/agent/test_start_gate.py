@@ -63,7 +63,8 @@ class OwedStart(Case):
         self.assertFalse(self.agent.status()["runtime"]["owes_start"])
 
     def test_a_further_restart_is_accepted(self):
-        self.broken.unlink()
+        """The stop of that restart makes the repair. If the test made it, the owed start could succeed first, and the restart would need a turn."""
+        self.world.tool("node-stop", f"rm -f {self.broken}")
         status, said = self.agent.command("reboot", "--wait")
         self.assertEqual(status, 0, said)
 
