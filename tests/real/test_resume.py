@@ -1,9 +1,16 @@
 """tests/tools/resume.py, with the real ctest on a suite of five small commands."""
+import subprocess
 from concurrent.futures import Future
 
 import pytest
 
-from tests.tools.resume import Suite, find_reason, measure_work, wait_for_room
+from tests.tools.resume import (
+    Suite,
+    digest_sources,
+    find_reason,
+    measure_work,
+    wait_for_room,
+)
 
 TESTS = """
 add_test(alone sh -c "echo alone >> ran")
@@ -61,6 +68,16 @@ def test_a_result_that_a_kill_has_cut_short_is_forgotten(folder):
 def test_other_sources_begin_again(folder):
     run_suite(folder)
     assert run_suite(folder, "second")[1] == ["peers", "good", "bad", "alone"]
+
+
+def test_recording_a_run_changes_no_source(folder):
+    subprocess.run(["git", "init", "-q", folder], check=True)
+    before = digest_sources(folder)
+    (folder / "tests/data").mkdir(parents=True)
+    (folder / "tests/data/results.json").write_text("{}")
+    assert digest_sources(folder) == before
+    (folder / "tests/data/blocks.json").write_text("{}")
+    assert digest_sources(folder) != before
 
 
 def test_the_longest_test_starts_first(folder):

@@ -23,6 +23,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from tests import SOURCE
+from tests.tools.record import RESULTS
 
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 REASON_WIDTH = 110
@@ -41,8 +42,10 @@ class Result:
 
 
 def digest_sources(source: Path) -> str:
-    """Takes all files that git does not ignore, since a change of any can change a result."""
-    listed = subprocess.run(["git", "ls-files", "-coz", "--exclude-standard"], cwd=source, capture_output=True, text=True, check=False).stdout
+    """Takes all files that git does not ignore, since a change of any can change a result. It leaves out the record of runs, which each
+    recorded run changes."""
+    listed = subprocess.run(["git", "ls-files", "-coz", "--exclude-standard", "--", ".", f":!{RESULTS.relative_to(SOURCE)}"], cwd=source,
+                            capture_output=True, text=True, check=False).stdout
     digest = hashlib.sha256()
     for path in (source / name for name in sorted(listed.split("\0")) if (source / name).is_file()):
         digest.update(str(path.relative_to(source)).encode() + hashlib.sha256(path.read_bytes()).digest())
