@@ -264,6 +264,24 @@ def dcl_skips(say: Lines) -> None:
             net.wait_for_blocks()
 
 
+def dcl_idles(say: Lines) -> None:
+    """DCL: an upgrade in an empty block of an idle chain"""
+    with Homes("dcl") as net:
+        net.start_all_nodes("1.5.2")
+        net.wait_height(2)
+        accounts = [Account(net, node) for node in range(2)]
+        height = 6  # each transaction has a block, and an empty one follows it
+        accounts[0].run(upgrade(accounts[0], "submit", "v1.6.0", height))
+        net.wait_height(4)
+        accounts[1].run(upgrade(accounts[1], "approve", "v1.6.0"))
+        poll(lambda: all(f"NEEDED at height: {height}" in net.read_log(node) for node in range(4)), "the height comes")
+        net.stop_nodes()
+        with say("a further block follows, so the restarted nodes take transactions"):
+            net.start_all_nodes("1.6.0")
+            net.wait_height(height + 1)
+            accounts[0].run(upgrade(accounts[0], "submit", "v1.7.0", 100))
+
+
 def dcl_rehearsed(say: Lines) -> None:
     """DCL: any state becomes the genesis of a next chain, on which local keys make blocks"""
     with Homes("dcl", "--empty-blocks", "250ms") as net:
@@ -296,7 +314,7 @@ def dcl_rehearsed(say: Lines) -> None:
             rehearsal.terminate()
 
 
-GROUPS = [forks, signed_before, broken_programs, dcl_skips, dcl_rehearsed]
+GROUPS = [forks, signed_before, broken_programs, dcl_skips, dcl_idles, dcl_rehearsed]
 
 
 def main() -> None:

@@ -20,7 +20,9 @@ static int64_t rest_until(const struct chain *c)
         return c->committed_ms;
     bool first = c->state.first,
          second = c->state.last_header.height == (int64_t)dir->genesis.initial_height.n;
-    bool wanted = c->pool->count > 0 || first || second || c->state.last_tx_count > 0;
+    /* CometBFT makes a block after each one that has changed the application's state. */
+    bool has_changed = c->state.last_tx_count > 0 || app_upgraded(c->state.app);
+    bool wanted = c->pool->count > 0 || first || second || has_changed;
     int64_t pause = wanted || dir->empty_blocks_ms < dir->block_time_ms ? dir->block_time_ms
                                                                         : dir->empty_blocks_ms;
     int64_t due = c->proposed_ms + pause;
