@@ -470,7 +470,9 @@ class Commands(Case):
         self.pause()
         self.assertEqual(self.agent.command("unpause")[0], 0)
         self.await_signing()
-        self.assertNotIn("a different host signs", self.agent.log())
+        # The warning about the unused file is right, and also names a different host as a possible cause.
+        self.assertNotIn("a different host signs with this validator's key", self.agent.log())
+        self.assertFalse((self.agent.dir / "signs-elsewhere").exists())
 
 
 class Liar(Case):
