@@ -266,18 +266,21 @@ def dcl_skips(say: Lines) -> None:
 
 def dcl_idles(say: Lines) -> None:
     """DCL: an upgrade in an empty block of an idle chain"""
+    nodes = range(3)  # each block needs all of these, so none starts too late for it
     with Homes("dcl") as net:
-        net.start_all_nodes("1.5.2")
+        for node in nodes:
+            net.start_node(node, "1.5.2")
         net.wait_height(2)
         accounts = [Account(net, node) for node in range(2)]
         height = 6  # each transaction has a block, and an empty one follows it
         accounts[0].run(upgrade(accounts[0], "submit", "v1.6.0", height))
         net.wait_height(4)
         accounts[1].run(upgrade(accounts[1], "approve", "v1.6.0"))
-        poll(lambda: all(f"NEEDED at height: {height}" in net.read_log(node) for node in range(4)), "the height comes")
-        net.stop_nodes()
+        poll(lambda: all(f"NEEDED at height: {height}" in net.read_log(node) for node in nodes), "the height comes")
+        net.stop_nodes(*nodes)
         with say("a further block follows, so the restarted nodes take transactions"):
-            net.start_all_nodes("1.6.0")
+            for node in nodes:
+                net.start_node(node, "1.6.0")
             net.wait_height(height + 1)
             accounts[0].run(upgrade(accounts[0], "submit", "v1.7.0", 100))
 
