@@ -27,6 +27,7 @@ from tests.support.net import SHARED
 GRID_S = 0.1
 START_S = 1000
 PATIENCE_S = 600  # in real time, for a process that computes
+NICENESS = 10
 SYSTEM_FILES = ("/etc/alternatives", "/etc/hosts", "/etc/os-release", "/etc/protocols", "/etc/ssl")
 
 
@@ -40,12 +41,21 @@ def claim_processor(claim: socket.socket) -> int:
     raise AssertionError("the count has no end")
 
 
+def lower_priority() -> None:
+    """Lets tests in real time go first, since their results depend on their pace. Linux weighs sessions against each other, so this one
+    gets its own; those that the command starts get the same priority (chaos/native/preload_priority.c)."""
+    os.setsid()
+    with contextlib.suppress(OSError):
+        Path("/proc/self/autogroup").write_text(str(os.nice(NICENESS)))
+
+
 def drive_command(words: list[str], grid_s: float) -> int:
     """As process 1 of the sandbox, moves the clock and reaps orphans until the command ends. Returns its status as a shell does."""
     exits, exits_writer = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
     signal.signal(signal.SIGCHLD, lambda *_: None)
     signal.set_wakeup_fd(exits_writer, warn_on_full_buffer=False)
     os.chdir(SOURCE)
+    lower_priority()
     clock = Clock(START_S, PATIENCE_S, grid_s, devnet_slowness=1)
     environment = {**os.environ, INSIDE: "yes", "TMPDIR": "/tmp", "PATH": f"{os.environ['PATH']}:/usr/sbin"}
     command = os.posix_spawn(words[0], words, environment, setsigdef=(signal.SIGPIPE,))
