@@ -62,6 +62,12 @@ class Case(unittest.TestCase):
         except AssertionError as error:
             raise AssertionError(f"{error}\n{self.read_plan()}\n{self.agent.tail()}") from None
 
+    def wait_turn_after_arming(self) -> dict[str, Any]:
+        """The node is armed before its turn is over, and a restart that is requested until then joins that turn, even during a hold."""
+        plan = self.wait_state("armed")
+        self.assertEqual(self.type("wait --for done").returncode, 0)
+        return plan
+
     def wait_concern(self, pattern: str) -> None:
         poll(lambda: any(re.search(pattern, one["text"]) for one in self.world.status(self.node)["concerns"]), pattern, PATIENCE_S, 0.3)
 
@@ -186,8 +192,7 @@ class Sentry(Case):
         binary.chmod(0o755)
         height = self.world.head() + 80
         self.prepare(height)
-        self.wait_state("armed")
-        self.assertEqual(self.type("wait --for done").returncode, 0)
+        self.wait_turn_after_arming()
         self.assertEqual(self.type("pause --reason disk --expected 5m --wait").returncode, 0)
         self.agent.stop()
         self.net.wait_height(height + 5)
@@ -215,13 +220,12 @@ class Changing(Case):
         self.begin()
         before = (self.home / "config/app.toml").read_text()
         self.prepare(FAR)
-        self.wait_state("armed")
-        self.assertEqual(self.type("wait --for done").returncode, 0)  # the node is armed before its turn is over
+        self.wait_turn_after_arming()
         self.type("hold")
         self.assertIn("no turn can come before height 100000", self.prepare(FAR + 1).stderr)
         self.assertEqual(self.wait_state("moving")["armed_height"], FAR)
         self.type("unhold")
-        self.assertEqual(self.wait_state("armed")["armed_height"], FAR + 1)
+        self.assertEqual(self.wait_turn_after_arming()["armed_height"], FAR + 1)
         self.type("hold")
         self.assertIn("still armed", self.type("upgrade cancel").stdout)
         self.assertTrue(self.wait_state("cancelled")["armed"])
