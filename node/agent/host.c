@@ -51,7 +51,7 @@ struct agent_host {
     int64_t file_ns; /* when it was written, 0: never */
     int64_t asked_ms;
     char boot[BOOT_ID_MAX]; /* the host's boot id at that time */
-    int failed;             /* 1: no reboot followed, so it is requested again */
+    int failed;             /* 1: no turn or no reboot followed, so it is requested again */
 
     int64_t again_ms;    /* zclock_mono() */
     int64_t pause_ms;    /* before the next try; it doubles */
@@ -234,7 +234,8 @@ static bool check_reboot_file(struct agent *agent, const char *path, int64_t fil
 }
 
 /* Records the request durably, then asks for a turn to reboot. If either fails, it restores the
- * previous state and retries after RETRY_MS. */
+ * previous state and retries after RETRY_MS. The request counts as failed until the journal has the
+ * pause, since the next agent would take a missing pause for one that the operator has cancelled. */
 static void request_reboot_for_file(struct agent *agent, const char *path, int64_t file_ns)
 {
     struct agent_host *host = agent->host;
@@ -244,7 +245,7 @@ static void request_reboot_for_file(struct agent *agent, const char *path, int64
     if (host->file_ns != file_ns)
         host->pause_ms = 0;
     host->file_ns = file_ns;
-    host->failed = 0;
+    host->failed = 1;
     host->asked_ms = agent_now().ms;
     boot_id_read(host->boot);
     bool ok = hook_check_command(agent->settings, SETTING_AGENT_REBOOT_COMMAND, &fault) &&
@@ -252,6 +253,8 @@ static void request_reboot_for_file(struct agent *agent, const char *path, int64
     if (ok && request_reboot_turn(agent, path, &why) != REBOOT_REFUSED) {
         agent_say(agent, LEVEL_INFO, "%s exists: requesting a turn to reboot this host", path);
         agent->log.host_trouble[0] = '\0';
+        host->failed = 0;
+        (void)save_reboot_state(agent, &fault);
         return;
     }
     report_reboot_trouble(agent, "%s", ok ? why.sentence : fault.text);

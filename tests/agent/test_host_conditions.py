@@ -201,6 +201,23 @@ class Host(unittest.TestCase):
         agent.start()
         agent.says("rebooting this host now")
 
+    def test_reboot_survives_a_kill_during_its_request(self) -> None:
+        """The agent dies at the first point after it has recorded the request, before its journal has the pause."""
+        agent = self.begin({})
+        wanted, booted = agent.place / "reboot-required", agent.place / "booted"
+        agent.stop()
+        agent.write(agent__reboot_required=wanted, agent__reboot_command=f"touch {booted}")
+        wanted.touch()
+        point = 0
+        while not (agent.dir / "host-boot").exists():
+            point += 1
+            agent.start(STAGGER_TEST_DIE_AT=str(point))
+            poll(lambda: agent.process.poll() is not None, f"the agent dies at point {point}")
+            agent.kill()
+        agent.start()
+        agent.asked(booted.exists, "the host is to be booted")
+        self.does(agent, "unpause")
+
     def test_reboot_amid_packages(self) -> None:
         """The host does not reboot while packages, perhaps a kernel, are being installed."""
         agent = self.begin({})
