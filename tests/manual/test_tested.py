@@ -1,10 +1,10 @@
-"""The page "Tested with" claims only the runs that are recorded."""
+"""The pages "Tested with" and PROOF.md claim only the runs that are recorded."""
 import json
 
 import pytest
 
-from tests.tools import tested
-from tests.tools.record import PASSED_TEST, RESULTS
+from tests.tools import proof, tested
+from tests.tools.record import PASSED_TEST, RESULTS, add_result
 from tests.tools.resume import FAILED, PASSED, SKIPPED, Result, Suite
 
 GAIAD = "python3 -m tests.real.scenario gaiad"
@@ -49,3 +49,14 @@ def test_a_pass_reaches_the_chain_and_its_versions() -> None:
 def test_passes_are_read_from_the_table_of_a_suite() -> None:
     table = Suite([], RESULTS, "").format_table([Result("", f"real_{outcome}", outcome, 5, "") for outcome in (PASSED, FAILED, SKIPPED)])
     assert PASSED_TEST.findall(table) == ["real_passed"]
+
+
+def test_the_proof_has_the_recorded_runs() -> None:
+    assert proof.RESULTS + "".join(proof.list_result_rows()) in proof.PAGE.read_text(), "run python3 -m tests.tools.proof"
+
+
+def test_a_repetition_hides_no_earlier_run_of_its_commit() -> None:
+    results: tested.Results = {}
+    for commit, status, minutes in (("older", 0, 1), ("newer", 8, 2), ("newer", 0, 3), ("newer", 0, 4)):
+        add_result(results, GAIAD, {"commit": commit, "status": status, "minutes": minutes})
+    assert [proof.format_runs(results[GAIAD], key) for key in ("status", "minutes")] == ["8, 0, 0", "2, 3, 4"]

@@ -41,8 +41,9 @@ def invariants():
 
 def caught(catcher, pattern):
     """invariant -> the broken variants that violate it before these checks, and how many were tried."""
-    script, program = SOURCE / "tests" / "mutations" / "catch.py", SOURCE / "build" / "dev" / "tests" / f"broken_{catcher}"
-    out = subprocess.run([sys.executable, "-B", script, catcher, program], capture_output=True, text=True, check=True).stdout
+    program = SOURCE / "build" / "dev" / "tests" / f"broken_{catcher}"
+    out = subprocess.run([sys.executable, "-B", "-m", "tests.mutations.catch", catcher, program], cwd=SOURCE, capture_output=True, text=True,
+                         check=True).stdout
     found = collections.defaultdict(list)
     for name, violated in re.findall(rf"^caught +(\S+) +{pattern}: ", out, re.MULTILINE):
         for invariant in dict.fromkeys(re.split(",|; blind: ", violated)):
@@ -125,9 +126,12 @@ node, on a host for each driver, and notices {life} broken variants.
 RESULTS = """
 ## What was run
 
-Each row is the latest run of its command that has reached its end. A commit after it has not been checked by that run. The searches of the rule, of groups and of the host's
-decisions are exhaustive within their bounds; the simulator, the chaos test and all tests with real nodes only take samples. If a
-command has continued earlier runs, its minutes are those of the last part.
+Each row is the latest run of its command that has reached its end. A commit after it has not been checked by that run. If a command
+has run several times on that commit, the row has the exit status and the minutes of each run, the latest last. If it has continued a
+run that was stopped, its minutes are those of the last part.
+
+The searches of the rule, of groups and of the host's decisions are exhaustive within their bounds. The simulator, the chaos test and
+all tests with real nodes only take samples.
 
 |command|commit|exit status|figures|minutes|processor|
 |---|---|---|---|---|---|
@@ -158,10 +162,15 @@ def list_host_rows():
                 ", ".join(f"{variant} (seed {seed})" for variant, by, seed in broken if by == name)) for name in dict(checks)]
 
 
+def format_runs(result, key):
+    """Returns this value of each run on the result's commit, the latest last."""
+    return ", ".join(str(run[key]) for run in (*result.get("earlier", ()), result))
+
+
 def list_result_rows():
     results = json.loads((SOURCE / "tests" / "data" / "results.json").read_text())
-    return [row(f"`{command}`".replace("|", "\\|"), one["commit"], str(one["status"]), "; ".join(one["figures"]), str(one["minutes"]), one["processor"])
-            for command, one in results.items()]
+    return [row(f"`{command}`".replace("|", "\\|"), one["commit"], format_runs(one, "status"), "; ".join(one["figures"]),
+                format_runs(one, "minutes"), one["processor"]) for command, one in results.items()]
 
 
 def list_group_variants():

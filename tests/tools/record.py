@@ -5,6 +5,7 @@
     python3 -m tests.tools.tested
 
 tests/data/results.json keeps the latest result of each command, with the commit and the processor, whether it has passed or not.
+Of earlier runs on the same commit it keeps the exit status and the minutes, so a repetition hides no failure.
 """
 import json
 import re
@@ -13,6 +14,7 @@ import subprocess
 import sys
 import time
 from pathlib import Path
+from typing import Any
 
 from tests import SOURCE
 
@@ -32,6 +34,13 @@ def name_processor() -> str:
     return f"{len(names)} cores of {names[0]}" if names else "an unknown processor"
 
 
+def add_result(results: dict[str, Any], command: str, result: dict[str, Any]) -> None:
+    last = results.get(command)
+    if last and last["commit"] == result["commit"]:
+        result = {**result, "earlier": [*last.get("earlier", ()), {"status": last["status"], "minutes": last["minutes"]}]}
+    results[command] = result
+
+
 def main(command: list[str]) -> int:
     if ask_git("status", "--porcelain", "--", ".", f":!{RESULTS.relative_to(SOURCE)}"):
         sys.exit("commit your changes first, since a result is recorded with its commit")
@@ -42,8 +51,8 @@ def main(command: list[str]) -> int:
             figures += FIGURES.findall(line)
             passed += PASSED_TEST.findall(line)
     results = json.loads(RESULTS.read_text()) if RESULTS.exists() else {}
-    results[shlex.join(command)] = {"commit": commit, "processor": name_processor(), "minutes": round((time.monotonic() - began) / 60),
-                                    "status": process.returncode, "figures": figures, **({"passed": passed} if passed else {})}
+    add_result(results, shlex.join(command), {"commit": commit, "processor": name_processor(), "minutes": round((time.monotonic() - began) / 60),
+                                              "status": process.returncode, "figures": figures, **({"passed": passed} if passed else {})})
     RESULTS.write_text(json.dumps(results, indent=1, sort_keys=True) + "\n")
     return process.returncode
 
