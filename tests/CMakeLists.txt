@@ -72,6 +72,7 @@ function(stagger_test_properties name label timeout)
     )
     if(name IN_LIST slow_tests)
         set_property(TEST ${name} APPEND PROPERTY LABELS slow)
+        set_property(TEST ${name} PROPERTY COST 20) # It starts early, so that no processor is idle at the end.
     endif()
     if(label STREQUAL "sweep" OR (label STREQUAL "unit" AND name IN_LIST slow_tests))
         stagger_sweep(${name})

@@ -3,8 +3,8 @@
 #
 #     sh tests/run.sh           golden traces, and the quick units, commands and models: is this build good? About 5 minutes on two
 #                               cores, once the packages are installed
-#     sh tests/run.sh more      what a commit must pass beyond that (.ci/run): the slow ones, lints, simulated networks, broken variants of
-#                               the rules, agents in turns, forks and switches, the package, the preset release, and all units under sanitizers
+#     sh tests/run.sh more      what a commit must pass beyond that (.ci/run): all units under sanitizers, the slow commands and models,
+#                               lints, simulated networks, broken variants of the rules, agents in turns, forks and switches, and the package
 #     sh tests/run.sh long      networks of processes, most of them on a virtual clock: upgrades, kills, the runbook; before them,
 #                               the quick commands under sanitizers; about an hour on two slow cores, once everything is built
 #     sh tests/run.sh seeds     all stories of the chaos test, then the other sweeps over seeds and moments, and all commands under
@@ -20,10 +20,10 @@ set -eu
 
 case "${1-}" in
 "") options="" target=first builds=dev runs=first ;;
-more) options=--lints target=all builds="dev san release" runs="gate unit" ;;
+more) options=--lints target=all builds="dev san" runs="unit gate" ;;
 long) options=--real target=all builds="dev san" runs="command long" ;;
 seeds) options="" target=chaos_tools builds=dev runs=san ;;
-real) options=--real target=all builds="dev fuzz cov package-arm64" runs=real ;;
+real) options=--real target=all builds="dev release fuzz cov package-arm64" runs=real ;;
 *)
     echo "usage: sh tests/run.sh [more|long|seeds|real]" >&2
     exit 1
@@ -41,7 +41,7 @@ if [ -z "${CMAKE_C_COMPILER_LAUNCHER-}" ] && command -v ccache >/dev/null; then
     export CMAKE_C_COMPILER_LAUNCHER=ccache CCACHE_BASEDIR="$PWD" CCACHE_NOHASHDIR=1
 fi
 sh tests/setup-debian.sh ${options:+"$options"}
-if [ "${1-}" = more ]; then # beside the other builds, since it links and packs on one core
+if [ "${1-}" = more ]; then # beside the other builds and the units, since it links and packs on one core
     cmake --workflow --preset package &
     packaging=$!
     trap wait EXIT
@@ -50,7 +50,6 @@ for preset in $builds; do
     cmake --preset "$preset"
     cmake --build --preset "$preset" --target "$target"
 done
-[ -z "${packaging-}" ] || wait "$packaging"
 if [ "${1-}" = seeds ]; then
     python3 -B -m tests.chaos --all --resume --logs build/dev/chaos/logs
     sh tests/setup-debian.sh --real
@@ -61,6 +60,7 @@ if [ "${1-}" = seeds ]; then
 fi
 [ "${1-}" != real ] || exec python3 -B -m tests.tools.resume "$runs"
 for preset in $runs; do
+    [ "$preset" != gate ] || wait "$packaging"
     case "$preset" in
     long) jobs=$(($(nproc) + 4)) ;; # some networks wait for ten minutes in real time
     *) jobs=$(($(nproc) + 2)) ;;    # many tests mostly wait

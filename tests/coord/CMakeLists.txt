@@ -35,7 +35,6 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # allocations are made to fail by wra
     target_link_options(test_coord_edges PRIVATE -Wl,--wrap=calloc -Wl,--wrap=EVP_MD_fetch
         -Wl,--wrap=EVP_MD_CTX_new -Wl,--wrap=EVP_DigestInit_ex2)
 endif()
-set_tests_properties(test_view_oracle PROPERTIES COST 20)
 
 # --- upgrades ---
 

@@ -17,7 +17,6 @@ stagger_executable(feed_tool "feed_tool.c;view_same.c" "stagger_node")
 if(NOT STAGGER_FUZZ)
     stagger_executable(reply_tool "reply_tool.c;reply_flat.c" "stagger_node")
 endif()
-set_tests_properties(test_light_fixtures test_reply_changes test_rpc PROPERTIES COST 20)
 
 # --- the journal ---
 

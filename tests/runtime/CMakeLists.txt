@@ -7,7 +7,7 @@ if(TARGET lean_runtime_tool)
 endif()
 
 foreach(name IN ITEMS process preupgrade backup restore command)
-    stagger_pytest(test_runtime_${name} run 900 test_runtime_${name}.py ${lean_tools})
+    stagger_pytest(test_runtime_${name} run 900 test_runtime_${name}.py ${lean_tools} PROPERTIES COST 10)
 endforeach()
 foreach(name IN ITEMS live_backup services docker_faults systemd)
     stagger_pytest(test_runtime_${name} run 900 test_runtime_${name}.py TOOLS runtime_tool systemd_standin)

@@ -33,7 +33,6 @@ stagger_test(test_devnet_rpc SOURCES test_devnet_rpc.c devnet_desk.c devnet_fake
     LIBS stagger_sim stagger_proto PkgConfig::CZMQ PkgConfig::JANSSON PkgConfig::LIBCRYPTO)
 stagger_test(test_demo_judge SOURCES test_demo_judge.c app_world.c
     LIBS stagger_sim stagger_proto PkgConfig::LIBCRYPTO)
-set_tests_properties(test_devnet_chain PROPERTIES COST 20)
 
 # --- fuzz targets ---
 
