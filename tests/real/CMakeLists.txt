@@ -13,6 +13,7 @@ endforeach()
 # They need ansible-core: setup-debian.sh --real
 stagger_script(ansible_role real 3600)
 stagger_script(fleet_guide real 3600)
+stagger_pytest(ansible_order real 1800 test_ansible_order.py)
 
 if(STAGGER_FUZZ)
     return()

@@ -60,13 +60,7 @@
   ansible.builtin.set_fact:
     stagger_hosts: "{{ ansible_play_batch }}"
     stagger_is_due: "{{ stagger_takes_over }}"
-    stagger_ticket: 0
-
-# With `strategy: free` the hosts do not get here together. Tickets order them, as in Lamport's bakery algorithm.
-- name: Draw a ticket for the takeover
-  ansible.builtin.set_fact:
-    stagger_ticket: "{{ (stagger_tickets | max // 100000 + 1) * 100000 + ansible_play_hosts_all.index(inventory_hostname) }}"
-  when: stagger_takes_over
+    stagger_ticket: -1
 
 # An earlier run might have ended because a node did not come back.
 - name: Before any takeover, wait for the nodes that have an agent already

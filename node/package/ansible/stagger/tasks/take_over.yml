@@ -1,3 +1,13 @@
+# With `strategy: free` several hosts can be in this file at once. Tickets order them, as in Lamport's bakery algorithm.
+# A host draws its ticket only here. Other strategies play this file for one host at a time, in any order, so none may wait for a host outside it.
+- name: Make the other hosts wait for this host's ticket
+  ansible.builtin.set_fact:
+    stagger_ticket: 0
+
+- name: Draw a ticket for the takeover
+  ansible.builtin.set_fact:
+    stagger_ticket: "{{ (stagger_tickets | max // 100000 + 1) * 100000 + ansible_play_hosts_all.index(inventory_hostname) }}"
+
 - name: Let the hosts with earlier tickets go first
   ansible.builtin.include_tasks: await_ticket.yml
   when: stagger_hosts_ahead | int > 0

@@ -33,11 +33,11 @@ stagger_instance: "{{ stagger_config | basename | regex_replace('[.]conf$', '') 
 stagger_service: "{{ 'stagger' if stagger_instance == 'agent' else 'stagger@' ~ stagger_instance }}"
 stagger_takes_over: "{{ stagger_setup.next | select('match', 'systemctl disable ') | list | length > 0 }}"
 
-# The tickets of the hosts whose takeover is still to come, or in progress.
+# The tickets of the hosts whose takeover is still to come, or in progress. A ticket is -1 before its host asks for one, and 0 while it is drawn.
 stagger_tickets: >-
   {{ ansible_play_batch | map('extract', hostvars) | selectattr('stagger_is_due', 'defined') | selectattr('stagger_is_due')
      | map(attribute='stagger_ticket') | map('int') | list }}
-stagger_hosts_ahead: "{{ stagger_tickets | select('lt', stagger_ticket | int) | list | length }}"
+stagger_hosts_ahead: "{{ stagger_tickets | select('ge', 0) | select('lt', stagger_ticket | int) | list | length }}"
 
 stagger_upgrade_file: "{{ stagger_upgrade.file | default('') }}"
 stagger_upgrade_is_local: "{{ stagger_upgrade_file != '' and '://' not in stagger_upgrade_file }}"
