@@ -1,6 +1,6 @@
 # The protocol as a model that spin explores, and small worlds that are searched through with the core itself.
 
-# Sanitizers look for faults of memory, which a shallower search shows as well.
+# Under sanitizers depth 3 takes over a minute, so there these searches are shallower. The other builds check the rules at depth 3.
 set(depth 3)
 if(STAGGER_SANITIZE)
     set(depth 2)
