@@ -120,7 +120,7 @@ void change_look(struct step *s)
     bool in_step = turn_node_in_step(c, s->view);
     bool lasts = has_run_long_enough(c);
     resume_trial(s);
-    if (is_return_hopeless(s))
+    if (is_return_hopeless(s) && !c->policy->group_withholds)
         change_begin(s);
     if (is_change_overdue(c)) {
         if (m->step == STEP_REINIT)

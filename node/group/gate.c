@@ -148,13 +148,22 @@ struct group_answer group_ask_rule(const struct agent *agent)
 
 /* --- before the turn --- */
 
+/* Returns whether the core would end its node's return for a restart, because no blocks come. That
+ * request can be older than the return, if the turn was given back. */
+static bool is_return_stalled(const struct coord *core)
+{
+    const struct coord_memory *m = &core->memory;
+    return m->state == COORD_SYNCING && m->errand == ERRAND_REBOOT && !m->trial &&
+           core->node.known && core->node.halted;
+}
+
 /* A validator that pauses for its turn joins the chain's queue in its window. From then on the slot
  * is no reason to leave a permit unused, or the two might never meet: it waits for that when paused. */
 bool group_is_waited_for(const struct agent *agent, enum group_reason reason)
 {
     const struct coord_memory *m = &agent->core.memory;
     bool is_queued = m->state == COORD_JOINING || m->state == COORD_WAITING;
-    if (agent->group->stop.waits)
+    if (agent->group->stop.waits || is_return_stalled(&agent->core))
         return !group_allows(reason);
     if (!agent->turn.started || agent->group->wanted.ms == 0 || !coord_between_turns(m->state))
         return false;
@@ -198,7 +207,7 @@ bool group_withholds_turn(struct agent *agent)
         group->wanted = group->opened.ms != 0 ? group->opened : group_now();
     /* A rollback that keeps failing must not hold back the turn that would replace it. */
     bool is_step_running = m->step != STEP_NONE && agent->node.step != STEP_NONE;
-    if (!coord_between_turns(m->state) || is_step_running)
+    if ((!coord_between_turns(m->state) || is_step_running) && !is_return_stalled(&agent->core))
         return true;
     const struct group_answer answer = group_ask_rule(agent);
     bool waits = group_is_waited_for(agent, answer.reason);

@@ -113,6 +113,23 @@ static void a_restart_ends_a_return_that_cannot_end(void **state)
     }
 }
 
+static void a_return_that_cannot_end_does_not_overrule_the_group(void **state)
+{
+    (void)state;
+    struct member_world *w = begin_on_chain(CHAIN_OPEN, true);
+    world_command(w, COMMAND_PAUSE, WORLD_WORK_MS);
+    advance_turn(w);
+    w->node.catching_up = true;
+    world_command(w, COMMAND_UNPAUSE, 0);
+    world_command(w, COMMAND_REBOOT, WORLD_WORK_MS);
+    w->node.halted = w->setup.policy.group_withholds = true;
+    world_tell_node(w);
+    assert_int_equal(world_state(w), COORD_SYNCING);
+    w->setup.policy.group_withholds = false;
+    world_event(w, (struct coord_event){.kind = EVENT_TIME});
+    assert_int_equal(coord_memory(&w->core)->errand, ERRAND_NONE);
+}
+
 /* The caller checks the permit again just before the stop, unless the memory says that it is forced. */
 static void force_on_a_node_that_catches_up_needs_no_permit(void **state)
 {
@@ -183,6 +200,7 @@ int main(void)
         TEST(force_is_obeyed_or_refused_in_every_state),
         TEST(force_in_a_return_stops_no_chain),
         TEST(a_restart_ends_a_return_that_cannot_end),
+        TEST(a_return_that_cannot_end_does_not_overrule_the_group),
         TEST(force_on_a_node_that_catches_up_needs_no_permit),
         TEST(a_forced_stop_that_fails_is_repeated),
         TEST(a_plain_pause_inherits_no_force),

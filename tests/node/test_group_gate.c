@@ -142,6 +142,26 @@ static void a_failing_rollback_holds_back_no_turn(void **state)
     expect_wait(GROUP_GO);
 }
 
+/* The node has given its turn back, and is slow to start again. */
+static void a_stalled_return_installs_no_version_from_before_it(void **state)
+{
+    (void)state;
+    join_group();
+    desk_agent->runtime = &runtime;
+    desk_agent->core.memory.state = COORD_SYNCING;
+    group.wanted = get_ms_ago(40);
+    group.rule.terms.gap_ms = 5;
+    group.rule.members[0].health = group.rule.members[GROUP_OWN].health = GROUP_CLOSED;
+    group.rule.members[GROUP_OWN].since = get_ms_ago(30);
+    assert_true(group_withholds_turn(desk_agent));
+    assert_null(group_explain_trouble(desk_agent).code);
+    desk_agent->core.node.known = desk_agent->core.node.halted = true;
+    expect_wait(GROUP_WAIT_HEALTH);
+    assert_non_null(strstr(group_explain_trouble(desk_agent).sentence, "`stagger reboot --to v9`"));
+    group_note_reboot(desk_agent);
+    expect_wait(GROUP_GO_UNHEALTHY);
+}
+
 static void a_validator_in_the_set_does_not_wait_for_its_slot_in_a_stop(void **state)
 {
     (void)state;
@@ -219,6 +239,7 @@ int main(void)
         TEST(a_rollback_elsewhere_is_reported_with_the_command),
         TEST(a_refused_command_in_a_halt_overrules_no_group),
         TEST(a_failing_rollback_holds_back_no_turn),
+        TEST(a_stalled_return_installs_no_version_from_before_it),
         TEST(a_validator_in_the_set_does_not_wait_for_its_slot_in_a_stop),
         cmocka_unit_test_setup_teardown(force_needs_the_slot_on_a_chain_without_a_pause,
                                         desk_begin_open, leave_group),
