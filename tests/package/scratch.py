@@ -56,7 +56,7 @@ def packages(architecture="amd64"):
     with open(SOURCE / "build/packages.lock", "w", encoding="ascii") as lock:  # tests run in parallel
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not are_packages_current(preset, architecture):
-            done = subprocess.run(["cmake", "--workflow", "--preset", preset], cwd=SOURCE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            done = subprocess.run(["nice", "cmake", "--workflow", "--preset", preset], cwd=SOURCE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                                   text=True, check=False)
             if done.returncode:
                 raise AssertionError(done.stdout[-3000:])

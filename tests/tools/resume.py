@@ -28,8 +28,8 @@ from tests.tools.record import RESULTS
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 REASON_WIDTH = 110
 SKIP_REASON = r"(?m)^(?:\S+\.py )?\W*skipped: (.+)|^SKIPPED \[\d+\] \S+: (.+)"  # the test's own line, which can follow its file's name, or pytest's
-LOAD_MAX = 2 / 3  # the share of the processors above which no further test starts
-LOAD_S = 20  # over which that is measured; a new test has started its nodes by then
+LOAD_MAX = 1 / 2  # the share of the processors above which no further test starts; the rest is for that test, and for nodes that start
+LOAD_S = 90  # over which that is measured; tests rest for shorter times, while their chain is halted or they wait for a lock
 
 
 @dataclass(frozen=True)
