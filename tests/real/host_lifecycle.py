@@ -171,8 +171,8 @@ class Life:
     def upgrade(self, number: int) -> str:
         """Takes the network through an upgrade to the layout's version with this index."""
         version = self.house.versions[number]
+        self.house.bring(version)  # before the proposal, since building an image can take longer than the vote
         self.neighbours.upgrade(version)
-        self.house.bring(version)
         self.house.ready(version)
         if self.house.chain == "kira":
             self.shell(f"stagger tx vote --proposal {number} --option yes --wait")
