@@ -70,12 +70,18 @@ class SpareCase(test_trial.Judged):
         self.spare_home = self.host.dir / "spare"
         self.spare: subprocess.Popen[bytes] | None = None
         self.addCleanup(self.stop_spare)
+        self.addCleanup(self.print_scene)
         self.signs()
         poll(lambda: self.host.ask_status()["stage"] == "running", "the agent follows the chain", PATIENCE_S, 0.3)
 
     def tearDown(self) -> None:
         self.missed(self.first)  # no block has evidence
         self.assertFalse(any(info.get("tombstoned") for info in self.query("slashing", "signing-infos")["info"]))
+
+    def print_scene(self) -> None:
+        """Prints what a failure has to be understood from, since the network's folder is removed."""
+        print(self.host.log_tail(60), *self.fleet.net.log(1).splitlines()[-5:], sep="\n", flush=True)
+        self.host.command("status", "--details")
 
     def start_spare(self, from_the_host: bool = True) -> None:
         """Starts the spare, on a copy of the host's node that is not running, and waits until it signs."""
