@@ -57,6 +57,7 @@ def test_a_second_run_repeats_only_what_has_not_passed(folder):
     (folder / "mended").touch()
     table, ran = run_suite(folder)
     assert ran == ["bad"] and table.endswith("4 passed, 0 failed, 1 skipped")
+    assert table.count("after a failure") == 1 and "after a failure: the node is down" in table
 
 
 def test_a_result_that_a_kill_has_cut_short_is_forgotten(folder):

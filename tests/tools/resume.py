@@ -7,7 +7,8 @@ Most tests wait for blocks, but their nodes miss some on a busy machine. So they
 while the processors have room for it.
 
 Each result is kept in build/dev/results-PRESET.jsonl as soon as it is known. It counts for as long as the sources stay the same. A test that has
-passed is not repeated, and one that has failed or was skipped is. Exit status 0: nothing has failed.
+passed is not repeated, and one that has failed or was skipped is. If it passes then, the table still shows why it had failed. Exit status 0: no
+test's latest result is a failure.
 """
 import contextlib
 import hashlib
@@ -113,7 +114,10 @@ class Suite:
             raise KeyboardInterrupt
         output = re.sub(r"(?m)^\d+: ", "", log.read_text(errors="replace"))
         outcome = FAILED if status else SKIPPED if "***Skipped" in output else PASSED
-        result = Result(self.sources, name, outcome, round(time.monotonic() - began), find_reason(outcome, output))
+        reason, last = find_reason(outcome, output), self.read_results().get(name)
+        if outcome == PASSED and last and last.outcome == FAILED:
+            reason = f"after a failure: {last.reason}"
+        result = Result(self.sources, name, outcome, round(time.monotonic() - began), reason)
         with self.ledger.open("a") as file:
             file.write("\n" + json.dumps(asdict(result)))
         print(f"{name}: {outcome}", flush=True)
