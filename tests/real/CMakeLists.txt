@@ -28,8 +28,13 @@ stagger_pytest(real_proposals real 900 test_proposals.py ${with_peers})
 stagger_script(real_cometbft real 900 TOOLS feed_tool reply_tool ${with_peers})
 stagger_script(real_takeover real 900 ${with_peers})
 
+# These demand every signature of every block, and a node that waits a second for a processor misses one. So they run alone.
+foreach(name IN ITEMS proposer reboot reboot_killed reboot_docker upgrade)
+    stagger_script(real_${name} real 900 ${with_peers} RUN_SERIAL ON)
+endforeach()
+
 # reboot_docker and height_drivers need root and docker.io, the latter also mmdebstrap: setup-debian.sh --real
-foreach(name IN ITEMS proposer reboot reboot_killed reboot_docker upgrade height height_drivers roll_call supervisors dcl cases histories)
+foreach(name IN ITEMS height height_drivers roll_call supervisors dcl cases histories)
     stagger_script(real_${name} real 900 ${with_peers})
 endforeach()
 foreach(story IN ITEMS fork switch public stale)
