@@ -25,6 +25,11 @@ PATIENCE_S = 3600
 AT_ONCE = 3  # comparisons, which mostly wait
 FAULT = re.compile(r"GONE |DIFFER |REFUSED NOW|MEANS ELSE|DEFAULT |ORDER |JUDGE:|HEARD:|VALUE enum \w+(?<!_COUNT) |\S+: (fatal )?error: |"
                    r".*undefined reference|.*DATA DIFFER|Traceback|[\w.]+(Error|Expired): ")
+DIFFERENCE = ("GONE", "DIFFER")
+QUOTED_ANSWER = re.compile(r": its own program ends with .*")
+# The two programs do not see the same blocks in these. live.py gives each a network of its own, where a vote can be late. cross.py asks
+# one after the other, and an epoch can begin in between.
+FOLLOW_A_CHAIN = ("live.py", "cross.py")
 ANSWER = r"\w+ +(json|status|streams)"  # how a line about a command begins
 # Where two releases contradict each other. None of these is accepted in a comparison with the last release.
 LATER_STANDS = {
@@ -133,14 +138,20 @@ def list_faults(comparison: Comparison, commit: str, release: Path) -> list[str]
         return find_faults(comparison, commit, run_comparison(comparison, release, Path(folder)))
 
 
+def drop_passing_differences(first: list[str], second: list[str]) -> list[str]:
+    """Returns the faults of a second run, without the differences that the first has not shown. A quoted answer has heights and times,
+    so it need not be the same."""
+    seen = {QUOTED_ANSWER.sub("", line) for line in first}
+    return [line for line in second if not line.startswith(DIFFERENCE) or QUOTED_ANSWER.sub("", line) in seen]
+
+
 def count_faults(name: str, commit: str, release: Path) -> int:
-    """Runs the comparison of this name, and prints its faults. live.py gives each program a network of its own, and a late vote or a missed
-    block in one of them is a difference too. There, a changed interface is one that shows twice."""
+    """Runs the comparison of this name, and prints its faults. Where it follows a running chain, a changed interface is one that shows twice."""
     comparison = (COMPARISONS | WITH_LAST_RELEASE)[name]
     wrong = list_faults(comparison, commit, release)
-    if wrong and comparison.words.startswith("live.py") and all(line.startswith(("GONE", "DIFFER")) for line in wrong):
+    if wrong and comparison.words.startswith(FOLLOW_A_CHAIN) and all(line.startswith(DIFFERENCE) for line in wrong):
         print("\n    ".join([f"{name} is repeated, because of:", *wrong]), flush=True)
-        wrong = [line for line in list_faults(comparison, commit, release) if line in wrong or not line.startswith(("GONE", "DIFFER"))]
+        wrong = drop_passing_differences(wrong, list_faults(comparison, commit, release))
     again = [f"again: STAGGER={STAGGER} python3 -m tests.package.compared {commit} {name}"] if wrong else []
     print("\n    ".join([f"{name}: {len(wrong)} faults", *wrong, *again]), flush=True)
     return len(wrong)

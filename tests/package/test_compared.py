@@ -1,7 +1,7 @@
 """Tests which lines of a comparison with a release count as faults."""
 import pytest
 
-from tests.package.compared import Comparison, find_faults
+from tests.package.compared import Comparison, drop_passing_differences, find_faults
 from tests.support.releases import LAST_RELEASE
 
 FIRST = "3651e96"
@@ -31,3 +31,10 @@ def test_any_other_difference_is_a_fault(line):
 @pytest.mark.parametrize("line", ["VALUE enum REASON_COUNT 35 -> 37", "DIFFER streams turns --json: ['out -'] -> ['out err']"])
 def test_more_values_and_more_notes_are_no_fault(line):
     assert not is_fault(line, LAST_RELEASE)
+
+
+def test_only_a_difference_that_shows_twice_stays():
+    lasting = "DIFFER agent new, `status`: its own program ends with 0 '', the other with 1 '' 'block {}'"
+    first = [lasting.format(12), "DIFFER agent new, `ok-to-stop`: its own program ends with 1 '', the other with 0 '' ''"]
+    second = [lasting.format(15), "GONE   json status --json .why ['str']", "Traceback (most recent call last):"]
+    assert drop_passing_differences(first, second) == [lasting.format(15), "Traceback (most recent call last):"]
