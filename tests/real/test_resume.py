@@ -4,6 +4,7 @@ from concurrent.futures import Future
 
 import pytest
 
+from tests.tools.record import FIGURES
 from tests.tools.resume import (
     Suite,
     digest_sources,
@@ -58,6 +59,7 @@ def test_a_second_run_repeats_only_what_has_not_passed(folder):
     table, ran = run_suite(folder)
     assert ran == ["bad"] and table.endswith("4 passed, 0 failed, 1 skipped")
     assert table.count("after a failure") == 1 and "after a failure: the node is down" in table
+    assert [figure for line in table.splitlines() for figure in FIGURES.findall(line)] == ["passed only when repeated: bad", "4 passed, 0 failed, 1 skipped"]
 
 
 def test_a_result_that_a_kill_has_cut_short_is_forgotten(folder):

@@ -28,6 +28,7 @@ from tests.tools.record import RESULTS
 
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 REASON_WIDTH = 110
+AFTER_A_FAILURE = "after a failure: "
 SKIP_REASON = r"(?m)^(?:\S+\.py )?\W*skipped: (.+)|^SKIPPED \[\d+\] \S+: (.+)"  # the test's own line, which can follow its file's name, or pytest's
 LOAD_MAX = 1 / 2  # the share of the processors above which no further test starts; the rest is for that test, and for nodes that start
 LOAD_S = 90  # over which that is measured; tests rest for shorter times, while their chain is halted or they wait for a lock
@@ -116,7 +117,7 @@ class Suite:
         outcome = FAILED if status else SKIPPED if "***Skipped" in output else PASSED
         reason, last = find_reason(outcome, output), self.read_results().get(name)
         if outcome == PASSED and last and last.outcome == FAILED:
-            reason = f"after a failure: {last.reason}"
+            reason = AFTER_A_FAILURE + last.reason
         result = Result(self.sources, name, outcome, round(time.monotonic() - began), reason)
         with self.ledger.open("a") as file:
             file.write("\n" + json.dumps(asdict(result)))
@@ -146,6 +147,8 @@ class Suite:
         rows = [f"{result.name:{width}}  {result.outcome:8}{result.seconds:6} s  {result.reason[:REASON_WIDTH]}".rstrip() +
                 f"\n{'':{width}}  see {self.find_log(result.name)}" * (result.outcome == FAILED) for result in results]
         counts = (f"{sum(result.outcome == outcome for result in results)} {outcome}" for outcome in (PASSED, FAILED, SKIPPED))
+        if repeated := [result.name for result in results if result.reason.startswith(AFTER_A_FAILURE)]:
+            rows.append(f"passed only when repeated: {', '.join(repeated)}")
         return "\n".join([*rows, ", ".join(counts)])
 
 
