@@ -60,7 +60,7 @@ DRIVERS = (
     Row("`process`", NOT_TRIED, (*SCENARIOS, "real_spare")),
     Row("`systemd`", READ, ("real_height_drivers", "host_lifecycle_unit"), host="a unit"),
     Row("`docker`, with Docker Engine and Compose", READ, ("real_compose", "real_height_drivers", "real_rollback"), host="KIRA's Compose stack"),
-    Row("`docker`, with podman", READ, ("host_lifecycle_container",), host="a container of podman"),
+    Row("`docker`, with podman", READ, ("host_lifecycle_container",), "Its node is simulated."),
     Row("`command`", NOT_TRIED, ("real_height_drivers",)),
     Row("`none`", NOT_TRIED, note="It is tested with simulated nodes."),
 )
