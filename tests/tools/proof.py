@@ -126,7 +126,7 @@ node, on a host for each driver, and notices {life} broken variants.
 RESULTS = """
 ## What was run
 
-Each row is the latest run of its command that has reached its end. A commit after it has not been checked by that run. If a command
+Each row is the latest recorded run of its command that has reached its end. A commit after it has not been checked by that run. If a command
 has run several times on that commit, the row has the exit status and the minutes of each run, the latest last. If it has continued a
 run that was stopped, its minutes are those of the last part.
 
