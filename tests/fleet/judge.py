@@ -246,7 +246,7 @@ def judge_fleet(fleet, node_faults=None):
 
 
 def tell_nodes(fleet, sentence):
-    """What the nodes that it names said of the block that it names."""
+    """What the nodes that it names said of the block that it names, and what their agents have logged."""
     height = re.match(r"block (\d+)", sentence)
     for host in fleet.hosts if height else ():
         if fleet.net.address(host.number) in sentence:
@@ -254,3 +254,4 @@ def tell_nodes(fleet, sentence):
             lines = log.read_text(errors="replace").splitlines() if log.exists() else []
             near = [i for i, line in enumerate(lines) if f" block {height[1]}:" in line] or [len(lines)]
             print(f"node {host.number}:", *lines[max(0, near[0] - 12):near[0] + 4], sep="\n  ", flush=True)
+            print(f"its agent:\n{host.log_tail(200)}", flush=True)
