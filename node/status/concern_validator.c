@@ -287,6 +287,17 @@ static void report_slow_migration(const struct agent *agent, struct concerns *al
         log.remedy);
 }
 
+/* Returns whether the missed blocks can still be those of the turn's own downtime. A node that is the
+ * only source shows them when it is back, and the core sees them once all are read. */
+static bool is_first_signature_awaited(const struct agent *agent)
+{
+    const struct coord *core = &agent->core;
+    bool is_reading = core->head.n < view_head(agent_view(agent)).n;
+    bool has_just_synced = core->mute.ms != INSTANT_NEVER.ms &&
+                           instant_since(agent_clock(agent), core->mute) < SETTLE_MS;
+    return (is_reading || has_just_synced) && !concern_find_recent(agent, MESSAGE_AWAY);
+}
+
 /* Reports a turn that takes too long, or after which the validator does not sign. */
 static void check_turn_progress(const struct agent *agent, struct concerns *all)
 {
@@ -300,7 +311,7 @@ static void check_turn_progress(const struct agent *agent, struct concerns *all)
     if (settings_watches_only(agent->settings) && agent->chain)
         check_turn_downtime(agent, all);
     if (agent->core.memory.state == COORD_SETTLING &&
-        status_signs_nothing(agent, SETTLE_MS, &since))
+        status_signs_nothing(agent, SETTLE_MS, &since) && !is_first_signature_awaited(agent))
         report_not_signing(agent, MESSAGE_AWAY, since, all);
     else if (turn && is_turn_overdue(agent) && has_just_rejoined(agent))
         (void)report_awaited_signature(agent, all);

@@ -120,6 +120,28 @@ static void blocks_that_a_returning_node_shows_get_time_to_be_read(void **state)
     assert_true(night.agent->turn.started);
 }
 
+/* The node is the only source. It is in sync before the core has seen the blocks that it has missed. */
+static void the_wait_for_a_signature_counts_from_when_the_node_is_in_sync(void **state)
+{
+    (void)state;
+    struct member_world *chain = &night.chain;
+    chain->silent[US] = true;
+    chain->core.memory.state = COORD_SETTLING;
+    chain->core.memory.entered = chain->core.head;
+    chain->core.memory.expected_ms = 10 * MINUTE_MS;
+    for (int i = 0; i < 8; i++) {
+        chain->time = chain->now;
+        chain->now.ms += WORLD_BLOCK_MS;
+        world_commit(chain);
+    }
+    night.agent->core = chain->core;
+    night.agent->follow.block_seen_ms = chain->now.ms;
+    assert_string_equal(find_worst_concern().text, "");
+    pass_time_quietly(30000);
+    pass_time(2 * WORLD_BLOCK_MS);
+    assert_non_null(strstr(find_worst_concern().text, "has signed nothing since"));
+}
+
 static void a_start_beyond_the_expected_time_pages(void **state)
 {
     (void)state;
@@ -237,6 +259,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_slow_start_within_the_expected_time_is_quiet),
         TEST(blocks_that_a_returning_node_shows_get_time_to_be_read),
+        TEST(the_wait_for_a_signature_counts_from_when_the_node_is_in_sync),
         TEST(a_start_beyond_the_expected_time_pages),
         TEST(only_an_exit_after_the_start_is_a_failure),
         TEST(a_patch_that_ends_a_maintenance_has_its_own_time),
