@@ -37,7 +37,7 @@ static bool is_mute_for_wrong_key(const struct agent *agent, const struct coord_
  * its first signature yields to such a request too, if the chain has left the node behind. */
 static bool is_restart_harmless(const struct agent *agent, const struct coord_node *node)
 {
-    bool is_stuck = guard_is_left_behind(agent) && guard_is_node_stalled(agent);
+    bool is_stuck = guard_is_node_stuck(agent);
     bool crashes = (guard_is_crashing(agent) || agent_turn_cannot_start(agent)) && !node->reachable;
     bool is_asked = agent->turn.asked_ms > agent->alarm.evidence.made_ms;
     bool is_overdue = is_asked && agent->alarm.answer == ALARM_RINGS;

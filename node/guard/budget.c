@@ -53,7 +53,7 @@ static enum backup_health classify_node_health(const struct agent *agent, struct
 {
     const struct guard_progress *progress = &agent->guard.progress;
     bool follows = progress->answers && !progress->catches_up;
-    bool is_stuck = guard_is_left_behind(agent) && guard_is_node_stalled(agent);
+    bool is_stuck = guard_is_node_stuck(agent);
     bool is_mute = follows && count.latest_misses * agent_pace_ms(agent) >= SILENT_MS;
     if (agent->guard.cause.line.kind == FAILURE_NEEDS_UPGRADE || agent->node.halted)
         return BACKUP_UNKNOWN; /* it has stopped where it should */

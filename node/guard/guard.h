@@ -42,6 +42,10 @@ uint64_t guard_chain_height(const struct agent *agent);
 /* Returns whether the chain is known to continue while the node stays at its height. */
 bool guard_is_left_behind(const struct agent *agent);
 
+/* Returns whether the chain continues, and the node's answers have shown the same height for longer
+ * than a slow round takes. The wait for an answer does not count, since the node can sign in that time. */
+bool guard_is_node_stuck(const struct agent *agent);
+
 /* Returns whether the node is more than a few blocks behind the chain, even if its height rises. */
 bool guard_is_far_behind(const struct agent *agent);
 

@@ -156,6 +156,7 @@ static void record_own_height(struct agent *agent)
     if (height != progress->height || !answered || (is_outdated && !is_by_alarm))
         progress->height_ms = zclock_mono();
     progress->height = height;
+    progress->shown_ms = is_fed ? own->seen_ms : zclock_mono();
 }
 
 /* Returns how long the node's config.toml lets the chain wait for a transaction before it makes an
@@ -261,6 +262,13 @@ bool guard_is_left_behind(const struct agent *agent)
     const struct guard_progress *progress = &agent->guard.progress;
     return progress->answers && !is_recent(progress->height_ms, compute_late_threshold_ms(agent)) &&
            is_anyone_ahead(agent);
+}
+
+bool guard_is_node_stuck(const struct agent *agent)
+{
+    const struct guard_progress *progress = &agent->guard.progress;
+    return guard_is_left_behind(agent) &&
+           progress->shown_ms - progress->height_ms >= compute_stall_threshold_ms(agent);
 }
 
 bool guard_is_far_behind(const struct agent *agent)

@@ -32,6 +32,7 @@ struct guard_progress {
     bool answers, catches_up;
     uint64_t height;   /* the latest that the node has shown */
     int64_t height_ms; /* when it first showed that height */
+    int64_t shown_ms;  /* when it last showed that height */
     int64_t rose_ms;   /* when it last rose; 0: it has not since the node's start */
     struct height_report peers, others; /* the node's peers; the nodes of chain.others */
     uint64_t peers_ticket, others_ticket;

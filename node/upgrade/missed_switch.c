@@ -99,7 +99,7 @@ static const struct query_plan *find_switch_at_last_block(struct agent *agent,
 {
     int64_t last_ms = agent->sight.stored_ms;
     int64_t near_ms = HALT_BLOCKS * (agent_pace_ms(agent) + agent_get_idle_gap_ms(agent));
-    if (!guard_is_left_behind(agent) || !guard_is_node_stalled(agent))
+    if (!guard_is_node_stuck(agent))
         return NULL;
     sight_request(agent);
     bool is_due = has_later_plan_passed(agent, last_ms / 1000) &&

@@ -370,6 +370,8 @@ static void update_own_node(void)
 {
     const struct world_node *node = &night.chain.node;
     struct feed_own *own = &night.own;
+    if (night.is_answer_awaited)
+        return;
     own->answers = node->up;
     snprintf(own->why, sizeof own->why, "%s", node->up ? "" : "connection refused");
     if (!node->up)

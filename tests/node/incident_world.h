@@ -28,6 +28,7 @@ struct night_world {
     /* What a test changes. */
     bool chain_stopped;        /* for all validators */
     bool process_runs;         /* our node's process exists, even if it does not answer */
+    bool is_answer_awaited;    /* the request for our node's status has not ended yet */
     bool cut_off;              /* no block reaches us, while the others continue */
     uint32_t miss_every;       /* every so many blocks one lacks our signature; 0: none */
     struct feed_own own;       /* follows chain.node; a test sets `conflict` */

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "node/agent/internal.h"
 #include "node/agent/restart.h"
 #include "node/base/file.h"
 #include "node/base/json_value.h"
@@ -222,6 +223,29 @@ static void the_wait_for_a_restart_ends_when_the_alarm_rings(void **state)
     json_decref(outcome);
 }
 
+/* Returns whether a queued restart is let past the draw within the next minute. */
+static bool is_restart_let_past_draw(void)
+{
+    struct coord_node node = night.chain.core.node;
+    for (int i = 0; i < 20 && !node.halted; i++) {
+        night_advance(WORLD_BLOCK_MS / 2);
+        night.agent->core.memory.errand = ERRAND_REBOOT;
+        agent_judge_trial(night.agent, &node);
+    }
+    return node.halted;
+}
+
+/* The validator signs every block while its node's answer is awaited. */
+static void only_its_answers_show_that_a_node_is_stuck(void **state)
+{
+    (void)state;
+    night.is_answer_awaited = true;
+    assert_false(is_restart_let_past_draw());
+    night.is_answer_awaited = false;
+    night.chain.node.stuck = night.chain.silent[US] = true;
+    assert_true(is_restart_let_past_draw());
+}
+
 /* Returns how many own nodes a config.toml with this `pex` shows. */
 static uint32_t count_own_nodes(const char *pex)
 {
@@ -260,6 +284,7 @@ int main(void)
         TEST(a_plain_reboot_spares_a_migration),
         TEST(a_restart_replaces_only_a_plain_reboot),
         TEST(the_wait_for_a_restart_ends_when_the_alarm_rings),
+        TEST(only_its_answers_show_that_a_node_is_stuck),
         TEST(private_peers_without_pex_are_own_nodes),
     };
 #undef TEST
