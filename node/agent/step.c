@@ -106,6 +106,9 @@ static void set_pace(struct agent *agent)
                                         : state >= COORD_JOINING && state <= COORD_SETTLING;
     if (state == COORD_WAITING && agent->turn.policy.group_withholds)
         haste = false; /* that can last for hours */
+    if (state == COORD_IDLE && agent->core.memory.errand != ERRAND_NONE &&
+        agent->core.told == REASON_STAND_BACK)
+        haste = true; /* its join might have only one block left before the draw */
     if (agent->turn.hasty == haste)
         return;
     agent->turn.hasty = haste;

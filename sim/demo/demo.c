@@ -143,12 +143,12 @@ static bool ask_all_to_patch(struct demo *demo)
     return all;
 }
 
-/* Begins the story once all validators sign. For turns, the agents are asked a moment earlier, so
+/* Begins the story once all validators sign. For turns, the agents are asked at the first block, so
  * that they are in the queue of the first draw; the judge then begins with that draw at the latest. */
 static void agents_step(struct demo *demo)
 {
     const bool *given = demo->options.given;
-    if (!given[DEMO_UPGRADE] && !given[DEMO_EMERGENCY] && judge_head(demo->judge) > 1 &&
+    if (!given[DEMO_UPGRADE] && !given[DEMO_EMERGENCY] && judge_head(demo->judge) > 0 &&
         do_all_nodes_answer(demo))
         (void)ask_all_to_patch(demo);
     if (!have_all_signed(demo) && !has_any_permit(demo))

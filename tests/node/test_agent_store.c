@@ -623,6 +623,22 @@ static void no_turn_stands_still_without_a_reason(void **state)
     }
 }
 
+/* At the idle pace, a chain with a block each second would have made the next one before the join is sent. */
+static void an_agent_that_stands_back_sees_blocks_at_once(void **state)
+{
+    (void)state;
+    set_up_agent();
+    world_block(&world);
+    assert_false(agent->turn.hasty);
+    agent->core.stood = agent->core.head;
+    world_command(&world, COMMAND_REBOOT, 1000);
+    assert_int_equal(agent->core.told, REASON_STAND_BACK);
+    assert_true(agent->turn.hasty);
+    world_command(&world, COMMAND_CANCEL, 0);
+    assert_false(agent->turn.hasty);
+    tear_down_agent();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -631,6 +647,7 @@ int main(void)
         cmocka_unit_test(failed_automatic_sync_is_retried),
         cmocka_unit_test(stop_fails_if_node_still_answers),
         cmocka_unit_test(no_turn_stands_still_without_a_reason),
+        cmocka_unit_test(an_agent_that_stands_back_sees_blocks_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
