@@ -468,7 +468,8 @@ class Commands(Case):
         self.world.change(process__home=stale)
         self.agent.asked(lambda: (self.agent.dir / "key.json").exists(), "the agent notices")
         self.pause()
-        self.assertEqual(self.agent.command("unpause")[0], 0)
+        status, said = self.agent.command("unpause")
+        self.assertEqual(status, 0, said + self.agent.log())
         self.await_signing()
         # The warning about the unused file is right, and also names a different host as a possible cause.
         self.assertNotIn("a different host signs with this validator's key", self.agent.log())
