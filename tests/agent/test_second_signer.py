@@ -381,7 +381,7 @@ class OnlyItsNode(Case):
         self.await_signing()
 
 
-class Commands(Case):
+class SupervisedCase(Case):
     """The devnet supervises the node, as systemd or Docker would."""
 
     def choose_settings(self):
@@ -393,6 +393,8 @@ class Commands(Case):
         self.net.node("start", 0)
         super().begin()
 
+
+class Commands(SupervisedCase):
     def test_a_node_that_someone_else_starts_is_stopped(self):
         self.pause()
         self.spare.start()
@@ -459,6 +461,10 @@ class Commands(Case):
         self.spare.start()
         self.await_alarm()
         self.release()
+
+
+class WrongHome(SupervisedCase):
+    """It needs the virtual clock. If the node's first answer takes two seconds, its signatures above the unused file count as foreign."""
 
     def test_a_home_that_the_node_does_not_use_is_no_evidence(self):
         stale = self.net.home / "stale"
