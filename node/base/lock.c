@@ -105,33 +105,45 @@ static bool is_same_device(dev_t device, unsigned major_number, unsigned minor_n
     return major(device) == major_number && (major_number == 0 || minor(device) == minor_number);
 }
 
+/* A line of /proc/locks, such as "1: POSIX  ADVISORY  WRITE 1234 08:01:131 0 EOF". */
+struct listed_lock {
+    char family[8], kind[8];
+    int pid;
+    unsigned major_number, minor_number;
+    unsigned long long inode;
+};
+
+/* Skips the lines of processes that only wait for a lock. Returns false at the end, or if `locks` is NULL. */
+static bool read_next_lock(FILE *locks, struct listed_lock *lock)
+{
+    char line[200];
+    while (locks && fgets(line, sizeof line, locks))
+        if (sscanf(line, "%*d: %7s %*s %7s %d %x:%x:%llu", lock->family, lock->kind, &lock->pid,
+                   &lock->major_number, &lock->minor_number, &lock->inode) == 6)
+            return true;
+    return false;
+}
+
 /* Searches /proc/locks for locks on a file, and returns their most trusted holder. */
 static struct holder find_holder(const struct holder_query *question)
 {
-    char line[200], family[8], kind[8];
     FILE *STREAMED locks = fopen("/proc/locks", "re");
     struct holder found = {NOT_SEEN, 0};
-    unsigned major_number, minor_number;
-    unsigned long long inode;
-    int pid;
-    /* 1: POSIX  ADVISORY  WRITE 1234 08:01:131 0 EOF */
-    while (locks && found.standing != INSIDER && fgets(line, sizeof line, locks)) {
-        if (sscanf(line, "%*d: %7s %*s %7s %d %x:%x:%llu", family, kind, &pid, &major_number,
-                   &minor_number, &inode) != 6 ||
-            inode != question->about.st_ino ||
-            !is_same_device(question->about.st_dev, major_number, minor_number))
+    for (struct listed_lock lock; found.standing != INSIDER && read_next_lock(locks, &lock);) {
+        if (lock.inode != question->about.st_ino ||
+            !is_same_device(question->about.st_dev, lock.major_number, lock.minor_number))
             continue;
-        bool is_exclusive = strcmp(kind, "WRITE") == 0;
+        bool is_exclusive = strcmp(lock.kind, "WRITE") == 0;
         if (question->alone && !is_exclusive)
             continue;
         /* Of the others, an exclusive one needs the right to write. */
-        enum holder_trust standing = is_exclusive && strcmp(family, "FLOCK") != 0
+        enum holder_trust standing = is_exclusive && strcmp(lock.family, "FLOCK") != 0
                                          ? INSIDER
-                                         : classify_lock_holder(pid, question);
-        if (pid < 0 && !is_exclusive)
+                                         : classify_lock_holder(lock.pid, question);
+        if (lock.pid < 0 && !is_exclusive)
             standing = STRANGER; /* no program that we wait for takes such a lock */
         if (standing > found.standing)
-            found = (struct holder){standing, pid};
+            found = (struct holder){standing, lock.pid};
     }
     return found;
 }
@@ -153,6 +165,19 @@ pid_t lock_find_holder(const struct stat *about, bool alone)
     const struct holder found =
         find_holder(&(struct holder_query){.about = *about, .alone = alone});
     return found.standing > STRANGER ? found.pid : 0;
+}
+
+void lock_read_summary(struct lock_summary *summary)
+{
+    FILE *STREAMED locks = fopen("/proc/locks", "re");
+    *summary = (struct lock_summary){0};
+    for (struct listed_lock lock; read_next_lock(locks, &lock);)
+        summary->has_inode[lock.inode % LOCK_SUMMARY_SIZE] = true;
+}
+
+bool lock_summary_may_have(const struct lock_summary *summary, const struct stat *about)
+{
+    return summary->has_inode[about->st_ino % LOCK_SUMMARY_SIZE];
 }
 
 /* Tries flock() without waiting, and returns true if another holder prevents it. Otherwise the lock is kept. */

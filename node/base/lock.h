@@ -15,6 +15,7 @@
 #include <sys/types.h>
 
 #define LOCK_FILE_NAME ".stagger.lock"
+#define LOCK_SUMMARY_SIZE 4093 /* a prime, since inode numbers come in steps */
 
 struct folder_lock {
     int folder, file; /* -1: not open */
@@ -40,5 +41,16 @@ bool lock_is_held(int fd);
  * pid. It ignores a holder that is known to have no right to write to the file.
  * With `alone`, only an exclusive lock counts. */
 pid_t lock_find_holder(const struct stat *about, bool alone);
+
+/* Tells roughly which files had a lock at one moment, in the same room however many there were.
+ * Each lock_find_holder() reads all locks of the host, so a search among many files asks this first. */
+struct lock_summary {
+    bool has_inode[LOCK_SUMMARY_SIZE]; /* by the remainder of its number */
+};
+
+void lock_read_summary(struct lock_summary *summary);
+
+/* Returns false if no lock on this file was seen. */
+bool lock_summary_may_have(const struct lock_summary *summary, const struct stat *about);
 
 #endif
