@@ -289,7 +289,7 @@ target_compile_definitions(stagger_sim PRIVATE _POSIX_C_SOURCE=200809L)
 target_link_libraries(stagger_sim
     PUBLIC stagger_coord
     PRIVATE stagger_proto PkgConfig::CURL PkgConfig::CZMQ PkgConfig::JANSSON PkgConfig::MICROHTTPD PkgConfig::YAJL PkgConfig::YAML PkgConfig::LIBCRYPTO
-            Threads::Threads
+            PkgConfig::SODIUM Threads::Threads
 )
 install(FILES ${scenario_files} DESTINATION "${CMAKE_INSTALL_DOCDIR}/sim/scenarios")
 set_property(SOURCE report/page.c APPEND PROPERTY COMPILE_DEFINITIONS "STAGGER_VERSION=\"${PROJECT_VERSION}\"")

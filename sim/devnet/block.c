@@ -1,7 +1,7 @@
 #include "sim/devnet/block.h"
 
 #include <assert.h>
-#include <openssl/evp.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -160,15 +160,10 @@ size_t devnet_vote_bytes(const struct devnet_ballot *ballot, uint8_t bytes[COMMI
 bool devnet_vote_sign(const struct devnet_ballot *ballot, const uint8_t seed[ED25519_KEY_SIZE],
                       uint8_t signature[ED25519_SIGNATURE_SIZE])
 {
-    uint8_t vote[COMMIT_VOTE_MAX];
-    size_t size = devnet_vote_bytes(ballot, vote), signed_size = ED25519_SIGNATURE_SIZE;
-    EVP_PKEY *key = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, seed, ED25519_KEY_SIZE);
-    EVP_MD_CTX *context = EVP_MD_CTX_new();
-    bool ok = key && context && EVP_DigestSignInit(context, NULL, NULL, NULL, key) == 1 &&
-              EVP_DigestSign(context, signature, &signed_size, vote, size) == 1;
-    EVP_MD_CTX_free(context);
-    EVP_PKEY_free(key);
-    return ok;
+    uint8_t vote[COMMIT_VOTE_MAX], public_key[ED25519_KEY_SIZE], secret[crypto_sign_SECRETKEYBYTES];
+    size_t size = devnet_vote_bytes(ballot, vote);
+    return crypto_sign_seed_keypair(public_key, secret, seed) == 0 &&
+           crypto_sign_detached(signature, NULL, vote, size, secret) == 0;
 }
 
 bool devnet_vote_check(const struct devnet_ballot *ballot,
