@@ -60,7 +60,7 @@ def drive_command(words: list[str], grid_s: float) -> int:
     environment = {**os.environ, INSIDE: "yes", "TMPDIR": "/tmp", "PATH": f"{os.environ['PATH']}:/usr/sbin"}
     command = os.posix_spawn(words[0], words, environment, setsigdef=(signal.SIGPIPE,))
     most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))  # the clock keeps two open for each thread
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))  # the clock keeps three or four open for each thread
     while True:
         clock.run(exits, LONGEST_WAIT_S)
         with contextlib.suppress(BlockingIOError):

@@ -26,11 +26,11 @@ class PageCache:
         self.folders = folders
         self.is_running = False
 
-    def list_files(self) -> Iterator[tuple[Path, os.stat_result]]:
+    def list_files(self) -> Iterator[tuple[str, os.stat_result]]:
         for folder, _, names in (found for top in self.folders if self.is_running for found in os.walk(top)):
-            for path in (Path(folder, name) for name in names):
+            for path in (f"{folder}/{name}" for name in names):  # a Path would cost more than all the rest
                 with contextlib.suppress(FileNotFoundError):
-                    if stat.S_ISREG((about := path.lstat()).st_mode):
+                    if stat.S_ISREG((about := os.lstat(path)).st_mode):
                         yield path, about
 
     def write_back(self, device: int = 0) -> None:
@@ -62,4 +62,4 @@ class PageCache:
         lengths = {path: length for path, about in self.list_files() if about.st_size > (length := synced_lengths.get((about.st_dev, about.st_ino), 0))}
         for path, length in lengths.items():
             os.truncate(path, length)
-        return list(lengths)
+        return [Path(path) for path in lengths]

@@ -43,6 +43,12 @@ struct clock_busy { /* a process that seems to use half of a processor for some 
     int64_t from_ns, until_ns;
 };
 
+/* A thread of ZeroMQ takes no signals, and waits on one epoll descriptor for its whole life. So that descriptor tells whether it was woken. */
+struct clock_epoll {
+    int32_t process, file;
+    volatile int32_t is_waiting; /* on that descriptor, now; 0 for all other threads */
+};
+
 struct clock_shared {
     volatile int64_t now_ns;
     int64_t grid_ns;
@@ -56,13 +62,18 @@ struct clock_shared {
     volatile int64_t step_count;
     volatile int32_t holder;                         /* of the baton; 0: the harness */
     volatile int32_t is_ready[CLOCK_THREADS_MAX];    /* by thread: it waits here for the baton */
+    volatile bool is_polling[CLOCK_THREADS_MAX];     /* by thread: it waits in poll() */
     volatile int64_t deadline_ns[CLOCK_THREADS_MAX]; /* by thread; 0: none, or it has been woken */
+    struct clock_epoll epoll[CLOCK_THREADS_MAX];     /* by thread */
     struct clock_busy busy[CLOCK_THREADS_MAX];       /* by process */
     struct clock_step steps[CLOCK_STEPS_MAX];
 };
 
 /* In a preloaded process: NULL outside of a story. */
 extern struct clock_shared *story_clock;
+
+/* Returns what gettid() does, without a call of the kernel. */
+pid_t get_own_thread(void);
 
 /* Returns once this thread has the baton, and whether it had to wait for that. Call it after anything that can block. */
 bool await_baton(void);

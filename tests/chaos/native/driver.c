@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/pidfd.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -25,12 +26,15 @@
 #define LIVE_THREADS_MAX 2000
 #define TERMINALS_MAX 32
 #define YIELDS_BEFORE_SLEEP 20
+#define REPEATS_OF_YIELD_MAX 50
 #define TURNS_MAX 1000000 /* at one instant; threads that need more keep each other busy for ever */
 #define NAP_NS (NS_PER_MS / 2)
 #define SLICE_NS (NS_PER_MS / 10) /* the shortest that Linux allows */
 
 struct thread {
-    int id, stat_file, wchan_file;
+    int id, stat_file, wchan_file, syscall_file;
+    int epoll_file; /* a copy of that in its struct clock_epoll; -1: none */
+    bool was_epoll_copied, can_be_skipped;
 };
 
 static struct clock_shared *shared;
@@ -39,6 +43,8 @@ static int thread_count, last_id = 1, settled_id = 1, loadavg_file, stamp_file;
 static struct pollfd terminals[TERMINALS_MAX];
 static nfds_t terminal_count;
 static uint64_t draws;
+static long interruptions;   /* of the driver, after its latest yield or nap */
+static bool is_one_runnable; /* a thread was woken or seen to run since then */
 static int64_t patience_ns, lag_ns;
 
 int driver_open(int64_t now_ns, int64_t real_patience_ns, int64_t grid_ns, int devnet_slowness);
@@ -73,7 +79,8 @@ static void move_clock(int64_t to_ns)
 
 /* Gives this process, and all that it starts, short slices of the processor. On new kernels a
  * yield can cost the rest of the slice, and the driver yields at each step of each thread. With
- * the usual slice, a story next to other work takes up to 40 times as long. */
+ * the usual slice, a story next to other work takes up to 40 times as long. With SCHED_BATCH a
+ * thread that is woken does not interrupt the holder of the baton, which it could only wait for. */
 static void shorten_slices(void)
 {
     struct {
@@ -83,7 +90,7 @@ static void shorten_slices(void)
         uint32_t priority;
         uint64_t slice_ns, deadline_ns, period_ns;
     } attributes = {.size = sizeof attributes,
-                    .policy = SCHED_OTHER,
+                    .policy = SCHED_BATCH,
                     .nice = getpriority(PRIO_PROCESS, 0),
                     .slice_ns = SLICE_NS};
     (void)syscall(SYS_sched_setattr, 0, &attributes, 0);
@@ -143,19 +150,21 @@ static void find_new_threads(void)
             abort();
         int file = is_thread_known(id) ? -1 : open_thread_file(id, "stat");
         if (file >= 0)
-            threads[thread_count++] = (struct thread){id, file, open_thread_file(id, "wchan")};
+            threads[thread_count++] =
+                (struct thread){.id = id,
+                                .stat_file = file,
+                                .wchan_file = open_thread_file(id, "wchan"),
+                                .syscall_file = open_thread_file(id, "syscall"),
+                                .epoll_file = -1};
     }
 }
 
-/* Returns whether a thread that shows as sleeping is still to run. It was preempted on its way to sleep, and might find its event there.
- * Reading this file waits until the thread has left the processor's queue, or has woken up. */
+/* Returns whether a thread in the processor's queue is still to run. It can also be one that has just gone to sleep, or that was preempted on
+ * its way there. Reading this file waits until the thread has left the queue, or has woken up. */
 static bool is_still_running(const struct thread *thread)
 {
     char text[16] = "";
-    int file = open_thread_file(thread->id, "syscall");
-    bool is_running = file >= 0 && read(file, text, sizeof text - 1) > 0 && *text == 'r';
-    (void)close(file);
-    return is_running;
+    return pread(thread->syscall_file, text, sizeof text - 1, 0) > 0 && *text == 'r';
 }
 
 /* Returns the letter that /proc shows, or 0 if the thread is gone. Most threads wait in poll() or for a lock, which wchan tells in half
@@ -166,11 +175,11 @@ static char read_state(const struct thread *thread)
     if (pread(thread->wchan_file, place, sizeof place - 1, 0) > 0 &&
         (strstr(place, "poll") || strstr(place, "futex") || strstr(place, "sigtimedwait")))
         return 'S';
+    if (*place == '0' && is_still_running(thread))
+        return 'R';
     const char *name_end =
         pread(thread->stat_file, text, sizeof text - 1, 0) > 0 ? strrchr(text, ')') : NULL;
-    if (!name_end)
-        return '\0';
-    return name_end[2] == 'S' && *place == '0' && is_still_running(thread) ? 'R' : name_end[2];
+    return name_end ? name_end[2] : '\0';
 }
 
 /* Lets the next check begin with this thread. */
@@ -188,25 +197,96 @@ static long count_interruptions(void)
     return usage.ru_nivcsw + usage.ru_nvcsw;
 }
 
-/* A thread that waits for the baton does nothing unless it is killed. Whoever kills one passes the baton on, or has exited itself. */
+static bool is_due(int id)
+{
+    return shared->deadline_ns[id] != 0 && shared->deadline_ns[id] <= shared->now_ns;
+}
+
+/* Returns the thread's place in the next draw. The lowest of those that are ready or due comes first. */
+static uint64_t draw_lot(int id)
+{
+    return mix_bits(mix_bits(shared->seed, draws), (uint64_t)id);
+}
+
+/* Returns the place in `threads` of the one that would come next, or -1 if none is ready or due. */
+static int find_next_thread(void)
+{
+    int first = -1;
+    for (int i = 0; i < thread_count; i++) {
+        int id = threads[i].id;
+        if ((shared->is_ready[id] || is_due(id)) &&
+            (first < 0 || draw_lot(id) < draw_lot(threads[first].id)))
+            first = i;
+    }
+    return first;
+}
+
+/* Returns the descriptor on which a thread of ZeroMQ waits now, or a negative number. */
+static int find_epoll_file(struct thread *thread)
+{
+    const struct clock_epoll *epoll = &shared->epoll[thread->id];
+    if (!epoll->is_waiting)
+        return -1;
+    if (!thread->was_epoll_copied) {
+        int process = pidfd_open(epoll->process, 0);
+        thread->epoll_file = pidfd_getfd(process, epoll->file, 0);
+        thread->was_epoll_copied = true;
+        (void)close(process);
+    }
+    return thread->epoll_file;
+}
+
+/* Marks the threads that cannot change the next draw, provided that none was killed. Looking at each in /proc would be a fifth of the
+ * cost of a story.
+ *
+ * - One that waits for the baton does nothing.
+ * - One of ZeroMQ sleeps as long as its descriptor has no event, and one poll() tells that for all of them.
+ * - One in poll() takes nothing from its descriptors before it has the baton. So it can report late, if it would lose this draw anyway. */
+static void mark_threads_to_skip(void)
+{
+    static struct pollfd files[LIVE_THREADS_MAX];
+    for (int i = 0; i < thread_count; i++)
+        files[i] = (struct pollfd){.fd = find_epoll_file(&threads[i]), .events = POLLIN};
+    bool has_answered = poll(files, (nfds_t)thread_count, 0) >= 0;
+    int next = find_next_thread();
+    uint64_t lot_to_beat = next < 0 ? UINT64_MAX : draw_lot(threads[next].id);
+    for (int i = 0; i < thread_count; i++) {
+        int id = threads[i].id;
+        bool has_no_event = has_answered && files[i].fd >= 0 && files[i].revents == 0;
+        bool would_lose = shared->is_polling[id] && draw_lot(id) > lot_to_beat;
+        threads[i].can_be_skipped = shared->is_ready[id] || has_no_event || would_lose;
+    }
+}
+
+static void forget_thread(int place)
+{
+    (void)close(threads[place].stat_file);
+    (void)close(threads[place].wchan_file);
+    (void)close(threads[place].syscall_file);
+    (void)close(threads[place].epoll_file);
+    threads[place] = threads[--thread_count];
+}
+
+/* Returns whether the next thread can be drawn. If none is ready or due, that means that all wait. Whoever kills a thread passes the baton
+ * on, or has exited itself, so none was killed if the holder simply waits. */
 static bool all_threads_wait(void)
 {
-    long interruptions = count_interruptions();
     bool is_holder_waiting = false;
     find_new_threads();
     for (int i = 0; i < thread_count; i++) {
         int id = threads[i].id;
-        if (is_holder_waiting && shared->is_ready[id])
+        if (is_holder_waiting && threads[i].can_be_skipped)
             continue;
         char state = read_state(&threads[i]);
-        is_holder_waiting |= id == shared->holder && state == 'S' && !shared->is_ready[id];
         if (state == '\0') {
-            (void)close(threads[i].stat_file);
-            (void)close(threads[i].wchan_file);
-            threads[i--] = threads[--thread_count];
+            forget_thread(i--);
         } else if (!strchr("STtZ", state)) {
             move_to_front(i);
+            is_one_runnable = state == 'R';
             return false;
+        } else if (shared->seed && id == shared->holder && state == 'S' && !shared->is_ready[id]) {
+            is_holder_waiting = true;
+            mark_threads_to_skip();
         }
     }
     if (count_interruptions() != interruptions)
@@ -215,15 +295,34 @@ static bool all_threads_wait(void)
     return true;
 }
 
+/* A yield gives up only one short slice, so it can take many until a thread runs that has had a long turn before. A look in /proc is
+ * of no use until then, and costs ten times as much. */
+static void yield_to_others(void)
+{
+    long before = interruptions;
+    int repeats = is_one_runnable ? REPEATS_OF_YIELD_MAX : 0;
+    do {
+        (void)sched_yield();
+        interruptions = count_interruptions();
+    } while (interruptions == before && repeats-- > 0);
+}
+
+static void take_nap(void)
+{
+    (void)nanosleep(&(struct timespec){.tv_nsec = NAP_NS}, NULL);
+    interruptions = count_interruptions();
+}
+
 /* Returns false if the patience has run out. It counts the naps and not the time, which also passes while a busy machine keeps the whole
  * story waiting. */
 static bool wait_until_idle(void)
 {
     for (int tries = 0;; tries++) {
         if (tries < YIELDS_BEFORE_SLEEP)
-            (void)sched_yield();
+            yield_to_others();
         else
-            (void)nanosleep(&(struct timespec){.tv_nsec = NAP_NS}, NULL);
+            take_nap();
+        is_one_runnable = false;
         if (all_threads_wait())
             return true;
         if (tries * NAP_NS > patience_ns)
@@ -241,14 +340,10 @@ static int64_t find_next_deadline(int64_t next_ns)
     return next_ns;
 }
 
-static bool is_due(int id)
-{
-    return shared->deadline_ns[id] != 0 && shared->deadline_ns[id] <= shared->now_ns;
-}
-
 static void wake_thread(int id)
 {
     shared->holder = id;
+    is_one_runnable = true;
     if (shared->is_ready[id]) {
         shared->is_ready[id] = 0;
         (void)syscall(SYS_futex, &shared->is_ready[id], FUTEX_WAKE, 1);
@@ -261,20 +356,12 @@ static void wake_thread(int id)
 /* Wakes the thread that the seed puts first among those that are ready or due; without a seed, all of them. Returns whether there was one. */
 static bool wake_next_thread(void)
 {
-    uint64_t draw = mix_bits(shared->seed, draws), least = UINT64_MAX;
-    int first = -1;
-    for (int i = 0; i < thread_count; i++) {
-        int id = threads[i].id;
-        if (!shared->is_ready[id] && !is_due(id))
-            continue;
-        if (shared->seed == 0)
-            wake_thread(id);
-        if (mix_bits(draw, (uint64_t)id) < least) {
-            least = mix_bits(draw, (uint64_t)id);
-            first = i;
-        }
-    }
-    if (first >= 0 && shared->seed != 0) {
+    int first = find_next_thread();
+    if (shared->seed == 0) {
+        for (int i = 0; i < thread_count; i++)
+            if (is_due(threads[i].id))
+                wake_thread(threads[i].id);
+    } else if (first >= 0) {
         draws++;
         move_to_front(first);
         wake_thread(threads[0].id);

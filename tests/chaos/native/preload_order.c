@@ -29,7 +29,7 @@ static bool is_ordered(void)
 }
 
 /* A child of vfork() shares the memory of its parent, and so its id here. That is right: it runs in the parent's place. */
-static pid_t get_own_thread(void)
+pid_t get_own_thread(void)
 {
     if (own_thread == 0)
         own_thread = gettid();

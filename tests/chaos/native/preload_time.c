@@ -13,6 +13,7 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/select.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
@@ -143,7 +144,8 @@ int timerfd_settime(int file, int flags, const struct itimerspec *when, struct i
         due_ns = story_clock->now_ns + (due_ns > 1 ? due_ns : 0);
     else if (due_ns != 0 && timer->is_wall_clock)
         due_ns -= CLOCK_EPOCH_NS;
-    *timer = (struct timer){timer->is_wall_clock, gettid(), due_ns, to_ns(&when->it_interval)};
+    *timer =
+        (struct timer){timer->is_wall_clock, get_own_thread(), due_ns, to_ns(&when->it_interval)};
     return 0;
 }
 
@@ -193,7 +195,7 @@ static int wait_on_clock(blocking_call *call, void *arguments, int64_t timeout_n
 {
     if (timeout_ns == 0 && timer_count == 0)
         return call(arguments, NULL);
-    pid_t thread = gettid();
+    pid_t thread = get_own_thread();
     int64_t end_ns = timeout_ns < 0 ? CLOCK_NEVER : story_clock->now_ns + timeout_ns * slowness;
     for (;;) {
         sigset_t mask;
@@ -241,8 +243,13 @@ static int call_poll(void *arguments, const sigset_t *mask)
 {
     FIND_REAL(ppoll);
     const struct poll_arguments *given = arguments;
-    int result = real(given->files, given->count, mask ? NULL : &(struct timespec){0}, mask);
-    return mask ? look_with_baton(result, call_poll, arguments) : result;
+    if (!mask)
+        return real(given->files, given->count, &(struct timespec){0}, NULL);
+    volatile bool *is_polling = &story_clock->is_polling[get_own_thread()];
+    *is_polling = true;
+    int result = real(given->files, given->count, NULL, mask);
+    *is_polling = false;
+    return look_with_baton(result, call_poll, arguments);
 }
 
 int ppoll(struct pollfd *files, nfds_t count, const struct timespec *timeout, const sigset_t *mask)
@@ -290,11 +297,29 @@ struct epoll_arguments {
     int room;
 };
 
+/* Returns where this thread says that it waits on the descriptor. The driver sees that only for a thread of ZeroMQ. */
+static struct clock_epoll *find_own_epoll(int file)
+{
+    static _Thread_local struct clock_epoll unseen, *own;
+    char name[16] = "";
+    if (own)
+        return own;
+    (void)prctl(PR_GET_NAME, name);
+    own = strstr(name, "ZMQbg/") ? &story_clock->epoll[get_own_thread()] : &unseen;
+    *own = (struct clock_epoll){.process = getpid(), .file = file};
+    return own;
+}
+
 static int call_epoll(void *arguments, const sigset_t *mask)
 {
     const struct epoll_arguments *given = arguments;
-    int result = epoll_pwait(given->file, given->events, given->room, mask ? -1 : 0, mask);
-    return mask ? look_with_baton(result, call_epoll, arguments) : result;
+    if (!mask)
+        return epoll_pwait(given->file, given->events, given->room, 0, NULL);
+    struct clock_epoll *own = find_own_epoll(given->file);
+    own->is_waiting = 1;
+    int result = epoll_pwait(given->file, given->events, given->room, -1, mask);
+    own->is_waiting = 0;
+    return look_with_baton(result, call_epoll, arguments);
 }
 
 int epoll_wait(int file, struct epoll_event *events, int room, int timeout_ms)
