@@ -20,10 +20,15 @@ def run_quietly(folder: Path, *words: str) -> None:
         raise RuntimeError(f"`{' '.join(words)}` has failed in {folder}:\n{done.stdout[-3000:]}")
 
 
-def build_commit(folder: Path, commit: str, is_packaged: bool) -> None:
-    print(f"building {commit} in {folder}", flush=True)
+def unpack_commit(folder: Path, commit: str) -> None:
+    """Puts the files of a commit into FOLDER/source."""
     archive = subprocess.run(["git", "-C", SOURCE, "archive", "--prefix=source/", commit], stdout=subprocess.PIPE, check=True).stdout
     subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
+
+
+def build_commit(folder: Path, commit: str, is_packaged: bool) -> None:
+    print(f"building {commit} in {folder}", flush=True)
+    unpack_commit(folder, commit)
     options = ("-DSTAGGER_MPI=OFF", "-DSTAGGER_TESTS=OFF", *(PACKAGE_OPTIONS if is_packaged else ()))
     run_quietly(folder, "cmake", "-S", "source", "-B", "build", "-G", "Ninja", *options)
     run_quietly(folder, "cmake", "--build", "build", "--target", "all" if is_packaged else "stagger")
