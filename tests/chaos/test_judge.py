@@ -177,6 +177,15 @@ def test_stopped_node_is_started_again(history):
     assert list_kinds(history, "converges") == []
 
 
+def test_restart_while_a_maintenance_waits_for_its_turn_does_not_end_it(history):
+    type_command(history, 400, "pause --reason work")
+    start_node(history, 420, OLD, by=Actor.SUPERVISOR)
+    history.runs[1].asked_to_stop_at = history.runs[1].ended_at = 600
+    assert list_kinds(history, "converges") == []
+    type_command(history, 590, "reboot")
+    assert list_kinds(history, "converges") == ["stopped the node, and does not start it though nothing forbids that"]
+
+
 @pytest.mark.parametrize(("version", "at", "option", "is_fair"), [
     (PATCH, 500, "", False), (PATCH, 800, "", True), (OLD, 800, "", False), (OLD, 800, " --force", True)])
 def test_old_version_crosses_an_upgrade_only_by_the_operators_choice(history, version, at, option, is_fair):

@@ -55,15 +55,24 @@ class Case:
 
 # --- what the operator has asked for ---
 
+def find_stop_for_maintenance(history: History, pause: Command) -> float:
+    """Returns when the node was stopped for this `pause`, or the command's own time if it was not. A stop after further work belongs to that."""
+    further_work = [command.at for command in history.find_commands(pause.at, FOREVER, "reboot", "rollback")]
+    further_work += [at for at, event in history.events if event == Event.UPGRADE_HEIGHT_REACHED and at > pause.at]
+    stops = [run.asked_to_stop_at for run in history.runs if pause.at <= run.asked_to_stop_at < min(further_work, default=FOREVER)]
+    return min(stops, default=pause.at)
+
+
 def find_end_of_maintenance(case: Case, pause: Command) -> float:
-    """`cancel` and a start by someone else end it only in some states, so they count once the validator has signed steadily again."""
-    history = case.history
+    """`cancel` and a start by someone else end it only in some states, so they count once the validator has signed steadily again.
+    A start while the request still waits for its turn ends nothing."""
+    history, stopped_at = case.history, find_stop_for_maintenance(case.history, pause)
     ends = [command.ended_at for command in history.find_commands(pause.at, FOREVER, "unpause", "reboot")
             if command.status == 0 and (command.is_a("unpause") or "--end-maintenance" in command.line)]
     if "--until-boot" in pause.line:
         ends += [at for at, event in history.events if event == Event.HOST_BOOTED and at > pause.at]
     doubts = [command.at for command in history.find_commands(pause.at, FOREVER, "cancel", "forget", "tx unpause", "reboot --cancel")]
-    for at in doubts + [run.at for run in history.runs if run.at > pause.at]:
+    for at in doubts + [run.at for run in history.runs if run.at > stopped_at]:
         ends += [block.at for block in history.find_blocks(at, FOREVER) if block.signed][SETTLED_BLOCKS:][:1]
     return min(ends, default=FOREVER)
 
