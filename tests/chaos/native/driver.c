@@ -267,8 +267,8 @@ static void forget_thread(int place)
     threads[place] = threads[--thread_count];
 }
 
-/* Returns whether the next thread can be drawn. If none is ready or due, that means that all wait. Whoever kills a thread passes the baton
- * on, or has exited itself, so none was killed if the holder simply waits. */
+/* Returns whether the next thread can be drawn. If none is ready or due, that means that all wait. A thread that kills another passes the
+ * baton on, or has exited itself, so none was killed if the holder simply waits. */
 static bool all_threads_wait(void)
 {
     bool is_holder_waiting = false;
