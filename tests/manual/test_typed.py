@@ -1,11 +1,12 @@
-"""Each command in a code block of a task page is typed by a test, or is marked as one that is not.
+"""Each command in a code block of a task page is typed by a test, or is listed here with a reason.
 
 A command counts as typed if it is word for word, apart from `sudo` and its comment,
 
 - in a transcript: a block of the type `console` in the manual, or in without_output.md if the page is better without the output; or
 - in a section of a page that one of TYPISTS reads and types.
 
-Any other command has to follow a line "# Not typed by a test: REASON." in its block. A block that has no commands needs one of FILE_TYPES.
+Any other command has to begin as an entry of NOT_TYPED does.
+A block that has no commands needs one of FILE_TYPES.
 """
 import re
 import shlex
@@ -30,9 +31,23 @@ TYPISTS = {
         "## 1. Install", "## 2. Hand over the nodes", "## 3. See all of them", "## 4. Patch", "## 5. Be ready for an upgrade that halts the chain",
         "## The same with Ansible"]),
 }
+NOT_TYPED = {
+    "it builds, or runs the tests": ["sh sim/", "sh tests/", "sh node/package/", "cmake", "ctest"],
+    "it changes the packages or services of the machine": [
+        "apt ", "systemctl restart stagger"],
+    "it reboots the machine": ["stagger pause --until-boot", "stagger host reboot"],
+    "it needs systemd's journal": ["journalctl"],
+    "it needs the operator's own node, keys or addresses": [
+        "stagger setup", "stagger gossip-key", "BINARY tx slashing unjail", "docker compose"],
+    "it needs a proposal or a plan on the operator's network": [
+        "stagger tx submit-upgrade", "stagger tx approve-upgrade", "stagger tx vote",
+        "stagger chain plan", "stagger upgrade go", "stagger upgrade rehearse"],
+    "it needs the operator's own program": ["stagger reboot --to v1.6.1", "printf %s $body"],
+    "it needs the archive of a release": ["tar -xzf", "docker build"],
+}
+EXCUSED = tuple(start for starts in NOT_TYPED.values() for start in starts)
 FILE_TYPES = {"ini", "json", "nginx", "toml", "yaml"}
 BLOCK = re.compile(r"^ *```(\w*)\n((?s:.*?))^ *```$|(?<=\n\n)((?: {4}.*\n)+)", re.MULTILINE)
-MARK = re.compile(r"^# Not typed by a test: \S+ \S.*\.$", re.MULTILINE)
 
 
 def split_command(line: str) -> tuple[str, ...]:
@@ -40,13 +55,13 @@ def split_command(line: str) -> tuple[str, ...]:
     return tuple(words[1:] if words[:1] == ["sudo"] else words)
 
 
-def list_unmarked_commands(text: str) -> list[tuple[str, ...]]:
+def list_shown_commands(text: str) -> list[tuple[str, ...]]:
     commands = []
     for kind, fenced, indented in BLOCK.findall(text):
         if kind == "console":
             commands += [line.removeprefix("$ ") for line in list_commands(fenced)]
         elif kind not in FILE_TYPES:
-            commands += MARK.split(textwrap.dedent(fenced or indented))[0].replace("\\\n", " ").splitlines()
+            commands += textwrap.dedent(fenced or indented).replace("\\\n", " ").splitlines()
     return [words for words in map(split_command, commands) if words]
 
 
@@ -54,13 +69,24 @@ def collect_typed_commands() -> set[tuple[str, ...]]:
     transcripts = [fenced for page in PAGES for kind, fenced, _ in BLOCK.findall(page.read_text()) if kind == "console"]
     sections = ["\n" + read_section(page, heading) for page, headings in TYPISTS.values() for heading in headings]
     return ({split_command(line.removeprefix("$ ")) for transcript in transcripts for line in list_commands(transcript)}
-            | {words for section in sections for words in list_unmarked_commands(section)})
+            | {words for section in sections for words in list_shown_commands(section)})
+
+
+def list_untyped_commands(page: str) -> list[str]:
+    typed = collect_typed_commands()
+    shown = list_shown_commands((SOURCE / page).read_text())
+    return [" ".join(words) for words in shown if words not in typed]
 
 
 @pytest.mark.parametrize("page", TASK_PAGES)
-def test_each_command_is_typed_or_marked(page: str) -> None:
-    typed = collect_typed_commands()
-    assert [" ".join(words) for words in list_unmarked_commands((SOURCE / page).read_text()) if words not in typed] == [], __doc__
+def test_each_command_is_typed_or_listed(page: str) -> None:
+    unlisted = [line for line in list_untyped_commands(page) if not line.startswith(EXCUSED)]
+    assert unlisted == [], __doc__
+
+
+def test_each_listed_command_is_on_a_page() -> None:
+    untyped = [line for page in TASK_PAGES for line in list_untyped_commands(page)]
+    assert [start for start in EXCUSED if not any(line.startswith(start) for line in untyped)] == []
 
 
 @pytest.mark.parametrize("test", TYPISTS)
@@ -70,7 +96,7 @@ def test_each_typist_reads_its_sections(test: str) -> None:
     assert [name for name in (page, *(heading.lstrip("# ") for heading in headings)) if f'{name}"' not in source] == []
 
 
-def test_a_mark_needs_a_reason_and_covers_only_the_rest_of_its_block() -> None:
-    page = ("Text\n\n    sudo a  # b\n    # Not typed by a test: it reboots.\n    c\n\nText\n\n    # Not typed by a test\n    d\n\n"
+def test_commands_are_found_in_each_kind_of_block() -> None:
+    page = ("Text\n\n    sudo a  # b\n    # c\n    d\n\n"
             "```ini\ne = f\n```\n\n```sh\ng \\\n    h\n```\n\n```console\n$ i\nj\n```\n")
-    assert list_unmarked_commands(page) == [("a",), ("d",), ("g", "h"), ("i",)]
+    assert list_shown_commands(page) == [("a",), ("d",), ("g", "h"), ("i",)]
