@@ -12,7 +12,7 @@ SPARE = "python3 -m pytest tests/real/test_spare.py"
 
 
 def make_result(status: int = 0, figures: tuple[str, ...] = (), **more: list[str]) -> dict[str, object]:
-    return {"commit": "12345678", "status": status, "figures": figures, **more}
+    return {"version": "1.2.3", "processor": "a CPU", "status": status, "figures": figures, **more}
 
 
 def test_the_page_matches_the_results() -> None:
@@ -20,7 +20,7 @@ def test_the_page_matches_the_results() -> None:
 
 
 def test_each_row_names_tests_that_exist() -> None:
-    rows = [*tested.CHAINS, *tested.SIGNERS, *tested.DRIVERS, *(row for rows in tested.OTHER_VERSIONS.values() for row in rows)]
+    rows = [*tested.CHAINS, *tested.SIGNERS, *tested.DRIVERS]
     assert {name for row in rows for name in row.tests} <= set(tested.list_commands())
     assert all(row.otherwise != tested.RUN for row in rows)
 
@@ -40,10 +40,10 @@ def test_only_a_whole_pass_counts(command: str, result: dict[str, object], passe
     assert list(tested.find_passes({command: result})) == passed
 
 
-def test_a_pass_reaches_the_chain_and_its_versions() -> None:
+def test_a_pass_reaches_the_chain_its_signer_and_its_driver() -> None:
     def list_run(results: tested.Results) -> set[str]:
         return {line.split("|")[1] for line in tested.format_page(results).splitlines() if f"|{tested.RUN}|" in line}
-    assert list_run({GAIAD: make_result()}) - list_run({}) == {"Cosmos Hub: gaiad 25.1.1", "0.53.3", "0.38.19", "the key file of the node", "`process`"}
+    assert list_run({GAIAD: make_result()}) - list_run({}) == {"Cosmos Hub: gaiad 25.1.1", "the key file of the node", "`process`"}
 
 
 def test_passes_are_read_from_the_table_of_a_suite() -> None:
@@ -52,11 +52,12 @@ def test_passes_are_read_from_the_table_of_a_suite() -> None:
 
 
 def test_the_proof_has_the_recorded_runs() -> None:
-    assert proof.RESULTS + "".join(proof.list_result_rows()) in proof.PAGE.read_text(), "run python3 -m tests.tools.proof"
+    assert proof.format_results() in proof.PAGE.read_text(), "run python3 -m tests.tools.proof"
 
 
 def test_a_repetition_hides_no_earlier_run_of_its_commit() -> None:
     results: tested.Results = {}
     for commit, status, minutes in (("older", 0, 1), ("newer", 8, 2), ("newer", 0, 3), ("newer", 0, 4)):
         add_result(results, GAIAD, {"commit": commit, "status": status, "minutes": minutes})
-    assert [proof.format_runs(results[GAIAD], key) for key in ("status", "minutes")] == ["8, 0, 0", "2, 3, 4"]
+    assert [run["status"] for run in results[GAIAD]["earlier"]] == [8, 0]
+    assert not proof.has_always_passed(results[GAIAD])

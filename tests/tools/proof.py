@@ -15,6 +15,8 @@ import sys
 import textwrap
 from pathlib import Path
 
+from tests.tools.record import describe_origin
+
 SOURCE = Path(__file__).resolve().parents[2]
 PAGE = SOURCE / "tests" / "PROOF.md"
 # Properties of tests/model/draw.pml that stand for an invariant; the others are about one agent's doings,
@@ -124,22 +126,30 @@ node, on a host for each driver, and notices {life} broken variants.
 |---|---|---|
 """
 RESULTS = """
-## What was run
+## Results
 
-Each row is the latest recorded run of its command that has reached its end. A commit after it has not been checked by that run. If a command
-has run several times on that commit, the row has the exit status and the minutes of each run, the latest last. If it has continued a
-run that was stopped, its minutes are those of the last part.
+{origin}
+`tests/data/results.json` has the details of each run.
 
-The searches of the rule, of groups and of the host's decisions are exhaustive within their bounds. The simulator, the chaos test and
-all tests with real nodes only take samples.
+The searches of the rule, of groups and of the host's decisions are exhaustive within their bounds.
+The simulator, the chaos test and all tests with real nodes only take samples.
 
-|command|commit|exit status|figures|minutes|processor|
-|---|---|---|---|---|---|
+|command that passes|figures|
+|---|---|
+"""
+FAILURES = """
+### Open failures
+
+These commands do not pass, or not in every run. `tests/chaos/expected.txt` describes the faults
+that have been traced.
+
+|command|figures|
+|---|---|
 """
 RUNS = """
 ## Runs with random faults
 
-{runs:,} runs of commit 239a5b4e had no violation, and every validator that could return did. "Too late" are upgrades to a version that breaks in the second half of its
+{runs:,} runs of stagger 0.1.0 had no violation, and every validator that could return did. "Too late" are upgrades to a version that breaks in the second half of its
 trial, where no agent can give it up any more ([coord/UPGRADE.md](../coord/UPGRADE.md#5-what-can-still-keep-the-chain-halted)). `tests/tools/sweeps.py` runs them;
 each row has the seeds from 1.
 
@@ -162,15 +172,21 @@ def list_host_rows():
                 ", ".join(f"{variant} (seed {seed})" for variant, by, seed in broken if by == name)) for name in dict(checks)]
 
 
-def format_runs(result, key):
-    """Returns this value of each run on the result's commit, the latest last."""
-    return ", ".join(str(run[key]) for run in (*result.get("earlier", ()), result))
+def has_always_passed(result):
+    """Returns whether each run of the result's commit has passed."""
+    return all(run["status"] == 0 for run in (*result.get("earlier", ()), result))
 
 
-def list_result_rows():
+def format_results():
+    """Returns the section with the recorded runs."""
     results = json.loads((SOURCE / "tests" / "data" / "results.json").read_text())
-    return [row(f"`{command}`".replace("|", "\\|"), one["commit"], format_runs(one, "status"), "; ".join(one["figures"]),
-                format_runs(one, "minutes"), one["processor"]) for command, one in results.items()]
+    rows = {True: "", False: ""}
+    for command, result in results.items():
+        figures = re.sub(r"100% tests passed, 0 tests failed out of (\d+)", r"\1 tests",
+                         "; ".join(result["figures"]))
+        rows[has_always_passed(result)] += row(f"`{command}`".replace("|", "\\|"), figures)
+    text = RESULTS.format(origin=describe_origin(results.values())) + rows[True]
+    return text + FAILURES + rows[False] if rows[False] else text
 
 
 def list_group_variants():
@@ -198,7 +214,7 @@ def page():
     listed = (SOURCE / "tests" / "mutations" / "variants.txt").read_text()
     text += HOST.format(host=listed.count("\n    by host\n"), life=listed.count("\n    by life\n"))
     text += "".join(list_host_rows())
-    text += RESULTS + "".join(list_result_rows())
+    text += format_results()
     text += RUNS.format(runs=sum(count for count, _ in runs.values()))
     return text + "".join(row(f"{count:,}", f"{late:,}", f"`{options}`") for options, (count, late) in sorted(runs.items()))
 

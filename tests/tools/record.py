@@ -4,7 +4,8 @@
     python3 -m tests.tools.proof
     python3 -m tests.tools.tested
 
-tests/data/results.json keeps the latest result of each command, with the commit and the processor, whether it has passed or not.
+tests/data/results.json keeps the latest result of each command, whether it has passed or not, with
+the version, the commit and the processor.
 Of earlier runs on the same commit it keeps the exit status and the minutes, so a repetition hides no failure.
 """
 import json
@@ -13,6 +14,7 @@ import shlex
 import subprocess
 import sys
 import time
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
@@ -35,6 +37,21 @@ def name_processor() -> str:
     return f"{len(names)} cores of {names[0]}" if names else "an unknown processor"
 
 
+def read_version() -> str:
+    text = (SOURCE / "node/package/version.cmake").read_text()
+    return str(re.findall(r"(?m)^set\(version (\S+)\)", text)[0])
+
+
+def describe_origin(results: Iterable[dict[str, Any]]) -> str:
+    """Returns the sentence with which a page names the versions and processors of its results."""
+    versions, processors = set[str](), set[str]()
+    for result in results:
+        versions.add(result["version"])
+        processors.add(result["processor"].partition(" @ ")[0].replace("(R)", ""))
+    return (f"The recorded runs are of builds of stagger {' and '.join(sorted(versions))}, "
+            f"on {' and '.join(sorted(processors))}.")
+
+
 def add_result(results: dict[str, Any], command: str, result: dict[str, Any]) -> None:
     last = results.get(command)
     if last and last["commit"] == result["commit"]:
@@ -52,8 +69,10 @@ def main(command: list[str]) -> int:
             figures += FIGURES.findall(line)
             passed += PASSED_TEST.findall(line)
     results = json.loads(RESULTS.read_text()) if RESULTS.exists() else {}
-    add_result(results, shlex.join(command), {"commit": commit, "processor": name_processor(), "minutes": round((time.monotonic() - began) / 60),
-                                              "status": process.returncode, "figures": figures, **({"passed": passed} if passed else {})})
+    add_result(results, shlex.join(command), {
+        "version": read_version(), "commit": commit, "processor": name_processor(),
+        "minutes": round((time.monotonic() - began) / 60), "status": process.returncode,
+        "figures": figures, **({"passed": passed} if passed else {})})
     RESULTS.write_text(json.dumps(results, indent=1, sort_keys=True) + "\n")
     return process.returncode
 

@@ -11,11 +11,12 @@ from dataclasses import dataclass
 from typing import Any
 
 from tests import SOURCE
-from tests.tools.record import RESULTS
+from tests.tools.record import RESULTS, describe_origin
 
 PAGE = SOURCE / "node/guide/TESTED.md"
 REAL = SOURCE / "tests/real"
 RUN, READ, NOT_TRIED, BROKEN = "**run for real**", "checked against its source", "not tried", "**does not work**"
+ONCE = "tried once, outside the suite"
 SDK, COMETBFT = "github.com/cosmos/cosmos-sdk", "github.com/cometbft/cometbft"
 
 Results = dict[str, dict[str, Any]]
@@ -40,21 +41,24 @@ CHAINS = (
     Row("simd", READ, ("real_height", "real_open_0.46"), peer="simd-0.46"),
     Row("simd", READ, ("real_height",), peer="simd-0.45"),
     Row("KIRA: sekaid 0.4.13", READ, ("real_reboot", "real_upgrade_fork", "real_upgrade_stale"), peer="sekaid"),
-    Row("DCL: dcld 1.5 and 1.6", READ, ("real_dcl",)),
+    Row("DCL: dcld 1.5.0, 1.5.2 and 1.6.0", ONCE, ("real_dcl",),
+        "A pool upgrade, a turn, a maintenance, a good patch and a crashing one, a replaced plan "
+        "and an observer have worked with stagger 0.4.0."),
+    Row("CometBFT 1.0.1, without an application", READ, ("real_cometbft",),
+        "The test checks only that its blocks are read."),
+    Row("CometBFT 0.40.0", READ),
     Row("Celestia", READ, note="Its signalled upgrade is tested with recorded answers and a simulated node."),
     Row("Sei", READ, note="It is tested with recorded answers and a simulated node."),
-    Row("Osmosis, dYdX, Injective, and any other Cosmos SDK chain", NOT_TRIED),
+    Row("Osmosis, dYdX, Injective, other chains, and Cosmos SDK 0.55 or later", NOT_TRIED),
     Row("Union, Berachain, Namada", BROKEN, note="By their source, the agent cannot follow them. `stagger setup` then refuses, and gives the reason."),
 )
-OTHER_VERSIONS = {
-    SDK: (Row("0.55 or later", NOT_TRIED),),
-    COMETBFT: (Row("0.40.0", READ), Row("1.0.1", READ, ("real_cometbft",), "The test has no application, and checks only that its blocks are read.")),
-}
 SIGNERS = (
     Row("the key file of the node", NOT_TRIED, (*SCENARIOS, "real_spare")),
     Row("tmkms 0.15.0, with `softsign`", NOT_TRIED, ("real_scenario_gaiad_tmkms",), "It is also away for 100 seconds during a patch, and is lost later."),
     Row("tmkms with a YubiHSM or a Ledger", NOT_TRIED),
-    Row("Horcrux", NOT_TRIED, note="[COSMOS.md](COSMOS.md#horcrux-and-similar-signers) has the settings that are meant for it."),
+    Row("Horcrux 3.3.2, with two of three cosigners and two simd 0.50 nodes", ONCE,
+        note="With stagger 0.4.0, a good patch, one with a wrong app hash, and a voted upgrade "
+        "missed no block. A maintenance and a crashing patch were not tried."),
 )
 DRIVERS = (
     Row("`process`", NOT_TRIED, (*SCENARIOS, "real_spare")),
@@ -69,12 +73,8 @@ HEAD = f"""# Tested with
 
 **stagger has never run on a public network.** This page lists the programs with which it has run on private networks, and those with which it has not.
 
-|result|means|
-|---|---|
-|{RUN}|A test with the real program has passed, and that result is recorded. The row names the test, and the commit of stagger that it has run.|
-|{READ}|stagger was written to match the program's source code or documentation. No run with the program is recorded.|
-|{NOT_TRIED}|No run is recorded. It might work.|
-|{BROKEN}|Do not use stagger with it.|
+A program was {RUN} if the tests in its row have passed with it. If it was only
+{READ}, stagger was written to match its code or documentation.
 
 The tests named `real_scenario` take a validator through the same tasks on each chain: `setup`, `check`, a bad patch, a maintenance, a good patch, a rollback,
 a voted upgrade, an announced height, too little stake, and jail. They type the commands that `stagger status` prints, and check the results on the chain.
@@ -91,14 +91,14 @@ def list_commands() -> dict[str, str]:
     return dict(scripts) | {name: f"tests/real/{file}" for name, file in files}
 
 
-def find_passes(results: Results) -> dict[str, str]:
-    """Returns the commit at which each test has passed, alone or in a run of `sh tests/run.sh real`."""
-    passes = {name: result["commit"] for result in results.values() for name in result.get("passed", ())}
+def find_passes(results: Results) -> Results:
+    """Returns the run in which each test has passed, alone or in `sh tests/run.sh real`."""
+    passes = {name: result for result in results.values() for name in result.get("passed", ())}
     for name, ending in list_commands().items():
         for command, result in results.items():
             has_skipped = "pytest" in command and not any(re.fullmatch(r"\d+ passed", figure) for figure in result["figures"])
             if command.endswith(f" {ending}") and result["status"] == 0 and not has_skipped:
-                passes[name] = result["commit"]
+                passes[name] = result
     return passes
 
 
@@ -113,26 +113,16 @@ def read_version(peer: str, module: str) -> str:
     return found[1] if found else ""
 
 
-def judge_row(row: Row, passes: dict[str, str]) -> tuple[str, str]:
+def judge_row(row: Row, passes: Results) -> tuple[str, str]:
     """Returns the verdict, and what it rests on."""
-    passed = [f"`{name}` at {passes[name]}" for name in row.tests if name in passes]
+    passed = [f"`{name}`" for name in row.tests if name in passes]
     if passed:
         return RUN, f"{', '.join(passed)}. {row.note}"
     if has_host_passed(row.host):
         return RUN, f"With a simulated node: \"{row.host}\" in `tests/real/hosts.tsv`. {row.note}"
-    if row.tests:
+    if row.tests and row.otherwise != ONCE:
         return row.otherwise, f"The test `{row.tests[0]}` exists, but no pass of it is recorded. {row.note}"
     return row.otherwise, row.note
-
-
-def list_version_rows(module: str) -> list[Row]:
-    """Returns a row for each version that a chain's program has, with the tests of those programs."""
-    tests: dict[str, tuple[str, ...]] = {}
-    for chain in CHAINS:
-        if version := read_version(chain.peer, module):
-            tests[version] = tests.get(version, ()) + chain.tests
-    return [*(Row(version, READ, tests[version]) for version in sorted(tests, key=lambda text: [int(part) for part in text.split(".")])),
-            *OTHER_VERSIONS[module]]
 
 
 def format_table(title: str, heads: list[str], rows: list[list[str]]) -> str:
@@ -142,10 +132,11 @@ def format_table(title: str, heads: list[str], rows: list[list[str]]) -> str:
 
 def format_page(results: Results) -> str:
     passes = find_passes(results)
-    text = HEAD + format_table("Chains", ["chain", "Cosmos SDK", "CometBFT"], [
+    text = HEAD + (f"\n{describe_origin(passes.values())}\n" if passes else "")
+    text += format_table("Chains", ["chain", "Cosmos SDK", "CometBFT"], [
         [row.name, read_version(row.peer, SDK), read_version(row.peer, COMETBFT), *judge_row(row, passes)] for row in CHAINS])
-    for title, head, rows in (("Versions of the Cosmos SDK", "version", list_version_rows(SDK)), ("Versions of CometBFT", "version", list_version_rows(COMETBFT)),
-                              ("Signers", "signer", SIGNERS), ("Drivers", "[driver](RUNTIME.md)", DRIVERS)):
+    for title, head, rows in (("Signers", "signer", SIGNERS),
+                              ("Drivers", "[driver](RUNTIME.md)", DRIVERS)):
         text += format_table(title, [head], [[row.name, *judge_row(row, passes)] for row in rows])
     return text + FOOT
 
