@@ -89,14 +89,15 @@ static enum coord_reason find_obstacle_in_turn(const struct step *s)
 }
 
 /* Ends the return of a node that works, and begins the pause in its place. A rollback is not interrupted. */
-static enum coord_reason force_during_return(struct step *s, int64_t expected_ms)
+static enum coord_reason force_during_return(struct step *s, enum coord_errand errand,
+                                             int64_t expected_ms)
 {
     struct coord *c = s->c;
     enum coord_reason reason =
         c->memory.step == STEP_RESTORE ? REASON_BUSY : find_obstacle_in_turn(s);
     if (reason != REASON_NONE)
         return reason;
-    take_errand(s, ERRAND_MAINTENANCE, expected_ms);
+    take_errand(s, errand, expected_ms);
     if (silent_turns(c, s->view)) {
         c->memory.attempts = 0;
         stop_by_force(s);
@@ -113,23 +114,25 @@ static enum coord_reason force_during_return(struct step *s, int64_t expected_ms
 }
 
 /* A node that is down or does not work needs no pause. Its stop must not wait for a permit either. */
-static enum coord_reason force_during_turn(struct step *s, int64_t expected_ms)
+static enum coord_reason force_during_turn(struct step *s, enum coord_errand errand,
+                                           int64_t expected_ms)
 {
     struct coord_memory *m = &s->c->memory;
     bool ends_return = s->c->policy->ends_return;
     if (ends_return && m->state != COORD_OFFLINE && !change_is_useless(s))
-        return force_during_return(s, expected_ms);
-    enum coord_reason reason = take_errand(s, ERRAND_MAINTENANCE, expected_ms);
+        return force_during_return(s, errand, expected_ms);
+    enum coord_reason reason = take_errand(s, errand, expected_ms);
     if (ends_return && reason == REASON_NONE && m->step == STEP_STOP)
         m->forced = s->dirty = true;
     return reason;
 }
 
-static enum coord_reason pause_by_force(struct step *s, int64_t expected_ms)
+static enum coord_reason begin_by_force(struct step *s, enum coord_errand errand,
+                                        int64_t expected_ms)
 {
     struct coord *c = s->c;
     if (c->memory.state >= COORD_OFFLINE && c->memory.state <= COORD_SETTLING)
-        return force_during_turn(s, expected_ms);
+        return force_during_turn(s, errand, expected_ms);
     if (!coord_between_turns(c->memory.state) || turn_in_flight(s))
         return REASON_BUSY;
     if (c->head.n == 0 && !c->policy->is_follower)
@@ -137,7 +140,7 @@ static enum coord_reason pause_by_force(struct step *s, int64_t expected_ms)
     enum coord_reason reason = rules_fatal(c, s->view, rules_chain_now(c, s->event->now));
     if (reason != REASON_NONE)
         return reason;
-    take_errand(s, ERRAND_MAINTENANCE, expected_ms);
+    take_errand(s, errand, expected_ms);
     if (silent_turns(c, s->view)) {
         stop_by_force(s);
         return REASON_NONE;
@@ -274,7 +277,9 @@ enum coord_reason command_take(struct step *s, enum coord_command command, int64
     case COMMAND_PAUSE:
         return take_errand(s, ERRAND_MAINTENANCE, expected_ms);
     case COMMAND_FORCE:
-        return pause_by_force(s, expected_ms);
+        return begin_by_force(s, ERRAND_MAINTENANCE, expected_ms);
+    case COMMAND_FORCE_REBOOT:
+        return begin_by_force(s, ERRAND_REBOOT, expected_ms);
     case COMMAND_UNPAUSE:
         return end_errand(s);
     case COMMAND_HOLD:

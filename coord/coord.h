@@ -131,7 +131,8 @@ struct coord_policy {
     bool needs_new_signature;
     /* The node is not a validator, and `self` is in no set. On every chain it is stopped by EVENT_PERMIT, and sends nothing. */
     bool is_follower;
-    /* The node is a member of a group (group.h), so the agent stops it for a maintenance too. */
+    /* The agent stops the node for a maintenance too: it is in a group (group.h), or its operator
+ * has asked for that. */
     bool in_group;
     bool group_withholds; /* no turn begins now, not even one that needs no permit */
     /* Neither a signature nor an upgrade ends a maintenance while the node is down, and a node that
@@ -219,7 +220,8 @@ enum coord_command {
     COMMAND_HOLD,
     COMMAND_UNHOLD,
     COMMAND_UNFREEZE,
-    COMMAND_CANCEL, /* calls off what has not begun */
+    COMMAND_CANCEL,       /* calls off what has not begun */
+    COMMAND_FORCE_REBOOT, /* COMMAND_REBOOT without a permit, refused as COMMAND_FORCE is */
     COMMAND_COUNT,
 };
 

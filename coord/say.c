@@ -134,6 +134,7 @@ static const char *const command_names[COMMAND_COUNT] = {
     [COMMAND_UNHOLD] = "unhold",
     [COMMAND_UNFREEZE] = "unfreeze",
     [COMMAND_CANCEL] = "cancel",
+    [COMMAND_FORCE_REBOOT] = "reboot --now",
 };
 
 const char *coord_reason_code(enum coord_reason reason)

@@ -59,7 +59,7 @@ enum signing_choice { CHOICE_NONE, CHOICE_RESTORE, CHOICE_RESET };
 struct agent_request {
     enum agent_question question;
     bool watch, wait, force, until_boot;
-    bool restore, end_maintenance, no_budget, now;
+    bool restore, end_maintenance, no_budget, now, stop;
     enum request_owner owner;
     uint64_t plan;       /* the fingerprint of the plan that asks; 0: none does */
     uint64_t id;         /* of a reboot that was accepted (coord/request.h); 0: none */

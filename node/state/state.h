@@ -135,6 +135,7 @@ struct agent_turn {
     char until_boot[BOOT_ID_MAX]; /* the boot id whose end finishes the pause; "": none */
     struct {                      /* as owner.json has them, for a journal that is lost or left */
         bool is_in_maintenance, is_held;
+        bool stops_node; /* the requested maintenance is one of `pause --stop` */
         int64_t expected_ms;
     } kept;
 };
@@ -176,7 +177,18 @@ struct node_restart {
     int64_t up_ms;     /* since when the node is seen to run after that, or 0 */
 };
 
+/* What the agent's latest checks have found against the node's next start (agent/precheck.h). */
+struct start_findings {
+    char of_host[2 * FAULT_MAX]; /* it holds for any version; "": nothing */
+    struct fault of_binary;      /* it holds for the installed version */
+    bool can_be_repaired;        /* a hook or script runs before the start, so neither is a proof */
+    bool holds_turn;             /* the requested restart or patch waits for the repair */
+    int64_t checked_ms, all_checked_ms; /* zclock_mono() of the latest check, and of a full one */
+    uint64_t binary;                    /* identifies the file that was tried last */
+};
+
 struct agent_node {
+    struct start_findings findings;
     struct wake *decision; /* for agent_decide() */
     struct node_restart restart;
     bool awaits_upgrade;  /* one at a height is due, has failed here, or has not succeeded yet */
