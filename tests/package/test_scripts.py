@@ -9,6 +9,7 @@ SCRIPTS = {
     "released_compared_71fa521": "tests.package.compared 71fa521",
     "released_compared_8ba1b9e": "tests.package.compared 8ba1b9e",
     "released_compared_6ac7082": "tests.package.compared 6ac7082",
+    "released_compared_b18bf1b": "tests.package.compared b18bf1b",
 }
 
 

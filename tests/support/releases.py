@@ -6,7 +6,7 @@ from pathlib import Path
 
 from tests import SOURCE
 
-LAST_RELEASE = "6ac7082"
+LAST_RELEASE = "b18bf1b"
 # As the preset `package` has them. The first packages needed neither.
 PACKAGE_OPTIONS = ("-DSTAGGER_PORTABLE=ON", "-DCMAKE_INSTALL_PREFIX=/usr")
 
