@@ -46,10 +46,14 @@ add_custom_target(sweeps)
 
 function(stagger_sweep name)
     set(passed "${tests_binary}/${name}.passed")
-    add_custom_command(OUTPUT "${passed}" DEPENDS stagger COMMENT "Running ${name}" USES_TERMINAL VERBATIM
+    add_custom_command(OUTPUT "${passed}" COMMENT "Running ${name}" USES_TERMINAL VERBATIM
+        # The program itself also changes with a page, since it contains its commit.
+        DEPENDS stagger_coord stagger_proto stagger_node stagger_sim
+                "${PROJECT_SOURCE_DIR}/node/main.c"
         COMMAND "${CMAKE_CTEST_COMMAND}" --test-dir "${PROJECT_BINARY_DIR}" -R "^${name}$" --output-on-failure --no-tests=error
         COMMAND "${CMAKE_COMMAND}" -E touch "${passed}")
     add_custom_target(sweep_${name} DEPENDS "${passed}")
+    add_dependencies(sweep_${name} stagger)
     add_dependencies(sweeps sweep_${name})
 endfunction()
 

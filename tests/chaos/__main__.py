@@ -25,7 +25,7 @@ from .comparisons import (
 )
 from .expected import EXPECTED, Listed, parse_expected
 from .judge import INVARIANTS
-from .ledger import list_harness_sources, name_ledger
+from .ledger import list_harness_sources, list_program_parts, name_ledger
 from .machine.sandbox import Unavailable
 from .pair_table import format_pairs, measure_share
 from .progress import Progress
@@ -186,7 +186,8 @@ def read_expected() -> Listed:
 
 def find_ledger(options: argparse.Namespace, runner: Runner) -> Path:
     """Returns the ledger of these very programs and this harness. The user counts too, since only root can give the node a user of its own."""
-    files = [*runner.files.values(), *list_harness_sources(Path(__file__).parent)]
+    files = [part for source in runner.sources for part in list_program_parts(source)]
+    files += list_harness_sources(Path(__file__).parent)
     return runner.templates / name_ledger(files, f"{os.geteuid()} {os.environ.get('STAGGER_VARIANT')} {options.story}")
 
 

@@ -13,6 +13,17 @@ def list_harness_sources(folder: Path) -> list[Path]:
     return sorted(file for file in folder.rglob("*.py") if not file.name.startswith("test_"))
 
 
+def list_program_parts(program: Path) -> list[Path]:
+    """Returns the files with a program's code. A program also contains its commit, which a page
+    changes, so these are the parts that it was linked from, unless they are missing or newer."""
+    build = program.parent
+    parts = [build / name / f"libstagger_{name}.a" for name in ("coord", "proto", "node", "sim")]
+    parts.append(build / "node/CMakeFiles/stagger.dir/main.c.o")
+    linked_at = program.stat().st_mtime
+    is_linked = all(part.exists() and part.stat().st_mtime <= linked_at for part in parts)
+    return parts if program.name == "stagger" and is_linked else [program]
+
+
 def name_ledger(files: Iterable[Path], circumstances: str) -> str:
     """Returns a file name that is different if the contents of any of the files, or the circumstances, are."""
     digest = hashlib.sha256(circumstances.encode())

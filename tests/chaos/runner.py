@@ -85,6 +85,7 @@ class Runner:
         sources = {STAGGER: program, network.DEVNET: devnet, clock.DRIVER: build / "tests/libchaos_driver.so",
                    clock.PRELOAD: build / "tests/libchaos_preload.so", str(puppets.PUPPET): build / "tests/chaos_puppet"}
         self.files = {inside: Path(shutil.copy(source, scratch / Path(inside).name)) for inside, source in sources.items()}
+        self.sources = list(sources.values())
         devnet_sources = sorted(file for folder in ("sim/devnet", "sim/model") for file in (SOURCE / folder).rglob("*.*"))
         self.files |= copy_steady_zeromq(scratch)
         self.devnet_digest = hashlib.sha256(b"".join(file.read_bytes() for file in devnet_sources)).hexdigest()

@@ -12,7 +12,12 @@ from tests.chaos.campaign import play_campaign
 from tests.chaos.expected import EXPECTED, parse_expected
 from tests.chaos.history import History
 from tests.chaos.judge import Violation
-from tests.chaos.ledger import list_harness_sources, name_ledger, read_ledger
+from tests.chaos.ledger import (
+    list_harness_sources,
+    list_program_parts,
+    name_ledger,
+    read_ledger,
+)
 from tests.chaos.progress import ERASE_LINE, Progress
 from tests.chaos.report import Report
 from tests.chaos.runner import Result
@@ -144,6 +149,22 @@ class TestResume:
         before = name_ledger([tmp_path / "stagger", *list_harness_sources(tmp_path)], "")
         (tmp_path / changed).write_text("new")
         assert (name_ledger([tmp_path / "stagger", *list_harness_sources(tmp_path)], "") == before) == is_same
+
+    def test_only_code_that_was_linked_changes_the_ledger(self, tmp_path):
+        names = [f"{name}/libstagger_{name}.a" for name in ("coord", "proto", "node", "sim")]
+        parts = [tmp_path / name for name in (*names, "node/CMakeFiles/stagger.dir/main.c.o")]
+        program = tmp_path / "stagger"
+        for file in (*parts, program):
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_text("old")
+        before = name_ledger(list_program_parts(program), "")
+        program.write_text("a later commit")
+        assert name_ledger(list_program_parts(program), "") == before
+        parts[0].write_text("new")
+        program.touch()
+        assert name_ledger(list_program_parts(program), "") != before
+        os.utime(program, (0, 0))
+        assert list_program_parts(program) == [program]
 
     def test_rounds_play_each_seed_once_and_reach_the_last_range_early(self):
         player = Player()

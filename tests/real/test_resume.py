@@ -73,11 +73,13 @@ def test_other_sources_begin_again(folder):
     assert run_suite(folder, "second")[1] == ["peers", "good", "bad", "alone"]
 
 
-def test_recording_a_run_changes_no_source(folder):
+def test_neither_a_recorded_run_nor_a_page_changes_the_sources(folder):
     subprocess.run(["git", "init", "-q", folder], check=True)
     before = digest_sources(folder)
     (folder / "tests/data").mkdir(parents=True)
     (folder / "tests/data/results.json").write_text("{}")
+    for page in ("README.md", "tests/PROOF.md", "tests/page.png"):
+        (folder / page).write_text("new")
     assert digest_sources(folder) == before
     (folder / "tests/data/blocks.json").write_text("{}")
     assert digest_sources(folder) != before

@@ -6,7 +6,7 @@
 Most tests wait for blocks, but their nodes miss some on a busy machine. So they run side by side, the longest first, and a further one starts only
 while the processors have room for it.
 
-Each result is kept in build/dev/results-PRESET.jsonl as soon as it is known. It counts for as long as the sources stay the same. A test that has
+Each result is kept in build/dev/results-PRESET.jsonl as soon as it is known. It counts for as long as only pages change. A test that has
 passed is not repeated, and one that has failed or was skipped is. If it passes then, the table still shows why it had failed. Exit status 0: no
 test's latest result is a failure.
 """
@@ -27,6 +27,7 @@ from tests import SOURCE
 from tests.tools.record import RESULTS
 
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
+PAGES = ("*.md", "*.png")
 REASON_WIDTH = 110
 AFTER_A_FAILURE = "after a failure: "
 SKIP_REASON = r"(?m)^(?:\S+\.py )?\W*skipped: (.+)|^SKIPPED \[\d+\] \S+: (.+)"  # the test's own line, which can follow its file's name, or pytest's
@@ -44,10 +45,10 @@ class Result:
 
 
 def digest_sources(source: Path) -> str:
-    """Takes all files that git does not ignore, since a change of any can change a result. It leaves out the record of runs, which each
-    recorded run changes."""
-    listed = subprocess.run(["git", "ls-files", "-coz", "--exclude-standard", "--", ".", f":!{RESULTS.relative_to(SOURCE)}"], cwd=source,
-                            capture_output=True, text=True, check=False).stdout
+    """Takes all files that git does not ignore, except for pages and the record of runs."""
+    left_out = [f":!{pattern}" for pattern in (*PAGES, RESULTS.relative_to(SOURCE))]
+    listed = subprocess.run(["git", "ls-files", "-coz", "--exclude-standard", "--", ".", *left_out],
+                            cwd=source, capture_output=True, text=True, check=False).stdout
     digest = hashlib.sha256()
     for path in (source / name for name in sorted(listed.split("\0")) if (source / name).is_file()):
         digest.update(str(path.relative_to(source)).encode() + hashlib.sha256(path.read_bytes()).digest())
