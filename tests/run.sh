@@ -6,7 +6,8 @@
 #     sh tests/run.sh more      what a commit must pass beyond that (.ci/run): all units under sanitizers, the slow commands and models,
 #                               lints, simulated networks, broken variants of the rules, agents in turns, forks and switches, and the package
 #     sh tests/run.sh long      networks of processes, most of them on a virtual clock: upgrades, kills, the runbook; before them,
-#                               the quick commands under sanitizers; about an hour on two slow cores, once everything is built
+#                               the quick commands under sanitizers; also every seed of the chaos
+#                               test that was ever mended
 #     sh tests/run.sh seeds     all stories of the chaos test, then the other sweeps over seeds and moments, and all commands under
 #                               sanitizers; it takes hours, and continues where it was stopped
 #     sh tests/run.sh real      real nodes and programs: gaiad, wasmd, tmkms, sekaid, simd, CometBFT, cosmovisor, dockerd, systemd, serf,

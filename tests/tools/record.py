@@ -24,7 +24,7 @@ RESULTS = SOURCE / "tests/data/results.json"
 # The lines in which the tests say their figures.
 FIGURES = re.compile(r"\d+% tests passed.*|\d+ passed, \d+ failed, \d+ skipped|^\d+ stories(?=;)|^violated: .*|(?<=  )[a-z ]+: \d+ of \d+ rounds .*|"
                      r"\d+ (?:passed|failed).*(?= in \d)|^\d[\d,]* (?:networks|histories)\b.*|the alarm has named the signer after \d+ s|"
-                     r"^passed only when repeated: .*|^seeds \S+: [\d.]+ times .*")
+                     r"^passed only when repeated: .*")
 PASSED_TEST = re.compile(r"(?m)^(\S+) +passed +\d+ s")  # in the table of resume.py
 
 
