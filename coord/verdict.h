@@ -3,10 +3,11 @@
  *
  * It passes when, for VERDICT_PERIOD_MS, the chain has made blocks, the node has stayed in sync, and the validator has signed about as
  * large a share as before. On an idle chain one signature is enough. Out of the set, and if other nodes sign for the validator, being in
- * sync is. It does not pass while its log shows a failure.
+ * sync is. It does not pass while its log shows a failure, or while it is untried.
  *
  *     it fails when                                       unless
  *     its app hash differs from the chain's               the chain has halted
+ *     its consensus fails, and it stays behind others     the chain has halted
  *     it is in sync and signs nothing for a minute        fewer than three blocks have come
  *     it signs far less than before                       that was one outage
  *     it makes no progress for `limit_ms`                 it is in sync with a chain that is idle or proven to have halted, or it
@@ -40,6 +41,7 @@ enum verdict {
     VERDICT_SIGNS_TOO_LITTLE,
     VERDICT_NO_PROGRESS,
     VERDICT_OVER_BUDGET,
+    VERDICT_CONSENSUS_FAILURE,
 };
 
 static inline bool verdict_has_failed(enum verdict verdict)
@@ -78,6 +80,8 @@ struct verdict_sight {
     bool is_in_set, others_sign;
     bool has_backup;
     bool awaits_chain; /* the version was installed during a halt, and no one is seen beyond it */
+    bool has_failed_alone; /* its consensus has failed, and others have got beyond it */
+    bool is_untried;       /* it has executed no block yet, and the chain will make one */
 };
 
 /* What one run of the node has shown. All zero when the node starts, and when the agent does. */

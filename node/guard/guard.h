@@ -313,6 +313,8 @@ void guard_recall_way_back(struct agent *agent);
 /* Reads what a backup has recorded of the node. Returns false if there is no such backup. */
 bool guard_read_backup(const struct agent *agent, const char *name, struct backup_node *node);
 bool guard_is_patch_on_trial(const struct agent *agent);
+/* Returns whether the change in progress only restarts the node, and has no version to undo. */
+bool guard_is_plain_restart(const struct agent *agent);
 bool guard_is_way_back_queued(const struct agent *agent);
 /* Returns whether a patch is on trial, and its node does not answer. */
 bool guard_is_patch_unreachable(const struct agent *agent);

@@ -46,6 +46,10 @@ bool witness_proves_halt(const struct agent *agent, int64_t still_ms);
 
 /* --- progress.c --- */
 
+/* Returns whether the agent has just started, or it or its host has just stood still. The time that
+ * has passed proves nothing until the sources have been asked, and have had time to answer. */
+bool guard_awaits_sources(const struct agent *agent);
+
 /* Asks the node's peers and the nodes of chain.others for their heights, unless that was done in
  * the last seconds. On a chain that idles they are otherwise asked only seldom. */
 void guard_ask_for_heights(struct agent *agent);

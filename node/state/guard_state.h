@@ -41,6 +41,19 @@ struct guard_progress {
         unanswered_ms; /* since when the node has left the question about its peers open; or 0 */
     int64_t idle_ms;   /* how long its config.toml lets the chain wait for transactions */
     int64_t config_ms; /* when that was read */
+    struct instant polled_at; /* by the wall clock, which also runs while the host is suspended */
+    int64_t awake_ms;         /* since when the polls have had no gap */
+};
+
+/* The signing errors in the node's log, counted by stretches of blocks. */
+struct guard_signing_errors {
+    struct node_log log;
+    struct log_position since; /* where the present stretch has begun, */
+    int64_t since_ms;          /* when, */
+    uint64_t height;           /* and at which block; 0: the node is not in sync */
+    uint64_t blocks, count;    /* of the stretch that was read last */
+    uint32_t stretches;        /* in a row with an error for each block */
+    char line[FAILURE_TEXT_MAX];
 };
 
 /* How far the search for the reason of an exit has come. Only one that begins after the exit counts. */
@@ -164,6 +177,7 @@ struct trial_record {
     uint64_t last_height; /* of an upgrade, after which no version returns; 0: none is known */
     bool was_upgrade_due; /* its plan still stood at that height, or the node has halted there */
     uint64_t switched_to; /* a hash of the version's name that the latest switch has installed */
+    uint64_t genesis_chain; /* a hash of the genesis' chain id before the installation, or 0 */
     char failed[GUARD_FAILED_MAX][RUNTIME_TARGET_MAX]; /* versions, the latest first */
 };
 
@@ -177,6 +191,7 @@ struct guard_trial {
     struct verdict_evidence evidence;
     enum verdict verdict;
     uint64_t unseen;
+    bool has_voted_nil; /* in the latest block that lacks its signature */
     struct node_progress works;
     bool was_paused;                 /* a maintenance has interrupted it since this agent's start */
     bool may_migrate_without_backup; /* then only the operator can decide to return */
@@ -205,6 +220,7 @@ struct guard_state {
     struct guard_naming naming;
     struct guard_progress progress;
     struct guard_cause cause;
+    struct guard_signing_errors signing_errors;
     struct guard_signing signing;
     struct guard_key key;
     struct guard_trial trial;
