@@ -87,7 +87,7 @@ static bool check_variables_writable(char *const *words, struct fault *why)
         if (is_file && access(*words, R_OK | W_OK) != 0)
             return fault_set(why,
                              "the hook cannot update %s (%s), so docker compose up would bring the "
-                             "old image back: let the agent's user write that file (RUNTIME.md, "
+                             "old image back: let the agent's user write that file (DOCKER.md, "
                              "Docker Compose), then `stagger check`",
                              text_brief(*words).text, strerror(errno));
     }
@@ -107,14 +107,14 @@ static bool check_image_is_kept(const struct compose_file *file, char *const *ho
     if (!writes_variables(hook) && !writes_compose_file(hook))
         return fault_set(why, "after a patch or an upgrade, docker compose up would bring the old "
                               "image back: `stagger setup --post-start HOOK` prevents that, with "
-                              "the hook in RUNTIME.md, Docker Compose");
+                              "the hook in DOCKER.md, Docker Compose");
     if (!check_variables_writable(hook, why))
         return false;
     return !*file->unexpanded || names_variable_of(hook, file->unexpanded) ||
            writes_compose_file(hook) ||
            fault_set(why, "Compose's file does not take the node's image from the hook's variable, "
                           "so docker compose up would bring the old image back: write image: "
-                          "${NODE_IMAGE} there (RUNTIME.md, Docker Compose), then `stagger check`");
+                          "${NODE_IMAGE} there (DOCKER.md, Docker Compose), then `stagger check`");
 }
 
 bool compose_has_image_hook(const struct settings *settings)

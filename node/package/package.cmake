@@ -80,13 +80,12 @@ set(pages
     node/guide/AGENT.md
     node/guide/BACKUPS.md
     node/guide/BINARIES.md
-    node/guide/CHAINS.md
     node/guide/COMMANDS.md
     node/guide/COSMOS.md
     node/guide/DCL.md
+    node/guide/DOCKER.md
     node/guide/FLEET.md
     node/guide/GENESIS.md
-    node/guide/HEIGHTS.md
     node/guide/INSTALL.md
     node/guide/JSON.md
     node/guide/KEYS.md
@@ -100,10 +99,10 @@ set(pages
     node/guide/PROBLEMS.md
     node/guide/README.md
     node/guide/RUNTIME.md
+    node/guide/SCRIPTS.md
     node/guide/SECURITY.md
     node/guide/SETTINGS.md
-    node/guide/SPARE.md
-    node/guide/STORAGE.md
+    node/guide/SYSTEMD.md
     node/guide/TESTED.md
     node/guide/UPGRADE.md
     node/guide/WEB.md

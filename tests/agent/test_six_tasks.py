@@ -1,4 +1,4 @@
-"""Types the README's six tasks as they are printed, on the devnet that it sets up and on a Cosmos one."""
+"""Types the README's six tasks as they are printed, on the devnet of INSTALL.md and on a Cosmos one."""
 import json
 import os
 import re
@@ -17,7 +17,7 @@ TASK_MAX_S = 90
 
 
 def type_tasks(folder, chain):
-    start, = find_code_blocks(read_section("README.md", "### Try them"))
+    start, = find_code_blocks(read_section("node/guide/INSTALL.md", "## Try it without a node"))
     cells = dict(re.findall(r"(?m)^\| ([a-z ]+) \| (`.*?) \|", read_section("README.md", "## Six tasks")))
     assert list(cells) == ["install", "check", "patch", "undo", "prepare an upgrade", "maintain"]
     check, patch, undo, prepare, pause, unpause = re.findall("`(.*?)`", " ".join(list(cells.values())[1:]))

@@ -103,7 +103,7 @@ def has_halted_unseen(host: Host, status: dict[str, Any] | None) -> bool:
 
 
 async def force_key_back(host: Host) -> None:
-    """SPARE.md, "Return to the first host": no blocks can show this agent that the spare is gone."""
+    """MOVE.md, "Return to the first host": no blocks can show this agent that the spare is gone."""
     host.disks.state_file.write_text((SPARE_HOME / USUAL_STATE_FILE).read_text())
     await host.type("stagger unpause --force")
 

@@ -8,7 +8,7 @@ import re
 from tests import SOURCE
 from tests.cli.test_setup import Host, describe_container
 
-KEEP_IMAGE = re.findall(r"(?s)```sh\n(#!/bin/sh\n# usage: keep-image .*?)```", (SOURCE / "node/guide/RUNTIME.md").read_text())[0]
+KEEP_IMAGE = re.findall(r"(?s)```sh\n(#!/bin/sh\n# usage: keep-image .*?)```", (SOURCE / "node/guide/DOCKER.md").read_text())[0]
 DOCKER = """#!/bin/sh
 cd "$(dirname "$0")/../srv" || exit
 case "$*" in

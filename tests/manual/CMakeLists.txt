@@ -1,6 +1,7 @@
 # The manual says what the program says.
 
 stagger_pytest(test_manual_problems long 120 test_problems.py)
+stagger_pytest(test_manual_pages lint 120 test_pages.py)
 stagger_pytest(test_manual_typed lint 120 test_typed.py)
 stagger_pytest(test_manual_tested lint 120 test_tested.py)
 stagger_pytest(test_manual_pictures lint 120 test_pictures.py)

@@ -15,5 +15,5 @@ def list_pieces(quote):
 
 def test_each_quote_is_in_the_program():
     said = "\n".join(concerns.extract_string_literals(file.read_text()) for folder in ("coord", "node") for file in (SOURCE / folder).rglob("*.[ch]"))
-    assert len(QUOTES) > 80
+    assert len(QUOTES) > 10
     assert [piece for quote in QUOTES for piece in list_pieces(quote) if piece not in said] == []

@@ -22,7 +22,7 @@ INDEX = (GUIDE / "README.md").read_text()
 TASK_PAGES = ["README.md", "CONTRIBUTING.md", "node/guide/README.md", "node/guide/OPERATOR.md",
               *(f"node/guide/{name}" for name in re.findall(r"\((\w+\.md)\)", INDEX[INDEX.index("## Tasks"):INDEX.index("## Problems")]))]
 TYPISTS = {
-    "tests/agent/test_six_tasks.py": ("README.md", ["### Try them"]),
+    "tests/agent/test_six_tasks.py": ("node/guide/INSTALL.md", ["## Try it without a node"]),
     "tests/agent/test_validator_move.py": ("node/guide/MOVE.md", [
         "## 1. New host: a node without the key", "## 2. Old host: stop it for good", "## 3. New host: see that the network does without it",
         "## 4. New host: start"]),
@@ -38,13 +38,11 @@ NOT_TYPED = {
     "it reboots the machine": ["stagger pause --until-boot", "stagger host reboot"],
     "it needs systemd's journal": ["journalctl"],
     "it needs the operator's own node, keys or addresses": [
-        "stagger setup", "stagger gossip-key", "BINARY tx slashing unjail", "docker compose"],
+        "stagger setup", "stagger gossip-key", "BINARY tx slashing unjail"],
     "it needs a proposal or a plan on the operator's network": [
         "stagger tx submit-upgrade", "stagger tx approve-upgrade", "stagger tx vote",
         "stagger chain plan", "stagger upgrade go", "stagger upgrade rehearse"],
-    "it needs the operator's own program": ["stagger reboot --to v1.6.1", "printf %s $body"],
-    "it needs the archive of a release": ["tar -xzf", "docker build"],
-}
+    "it needs the operator's own program": ["printf %s $body"],}
 EXCUSED = tuple(start for starts in NOT_TYPED.values() for start in starts)
 FILE_TYPES = {"ini", "json", "nginx", "toml", "yaml"}
 BLOCK = re.compile(r"^ *```(\w*)\n((?s:.*?))^ *```$|(?<=\n\n)((?: {4}.*\n)+)", re.MULTILINE)

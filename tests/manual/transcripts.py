@@ -26,7 +26,6 @@ from tests import SOURCE
 from tests.chaos.host.host import Host, wait_until
 from tests.chaos.machine.puppets import write_puppet
 from tests.chaos.machine.sandbox import Unavailable
-from tests.chaos.network import UPGRADE_NAME
 from tests.chaos.runner import Runner
 from tests.chaos.steps import STEPS, StepKind
 from tests.chaos.story import Story
@@ -38,12 +37,13 @@ VARIES = re.compile(r"\b[0-9A-Fa-f]{8,}\b|(?:\d[\d.,:]*(?:ms|[smhdTZ]| ?[kKMGT]i
 SHOWN = "manual"  # who says a command's output in the story's log
 SETTLED_S = 16 * 60  # after which status no longer shows what has happened when the agent took the node over
 PATIENCE_S = 1800
+CLOCK_YEAR, SHOWN_YEAR = "2050-", "2027-"  # the virtual clock's year would puzzle a reader
 SKIP = 77
 
 
 async def download_binary(host: Host, name: str, behaviour: str = "good") -> None:
     """Puts the version into the operator's folder, under the name of the node's binary."""
-    version = host.add_version(name, UPGRADE_NAME if name >= UPGRADE_NAME else host.network.chain.software, {"behaviour": behaviour, "seconds": 1})
+    version = host.add_version(name, name, {"behaviour": behaviour, "seconds": 1})
     host.history.targets[name] = name
     write_puppet(Path("/root", host.driver.binary_name), version.name)
 
@@ -64,13 +64,17 @@ async def begin_accident(host: Host, name: str, arguments: str = "{}") -> None:
     host.processes.start_task(STEPS[name].run(host, **json.loads(arguments)))
 
 
+async def crash_others(host: Host, count: str) -> None:
+    await host.network.kill_nodes(tuple(sorted(host.network.nodes)[-int(count):]))
+
+
 async def type_unseen(host: Host, line: str) -> None:
     assert (command := await host.type(line)).status == 0, command.output
 
 
 DIRECTIONS: dict[str, Callable[..., Awaitable[None]]] = {
     "binary": download_binary, "wait": let_time_pass, "plan": plan_upgrade, "height": await_upgrade,
-    "accident": begin_accident, "type": type_unseen}
+    "accident": begin_accident, "crash": crash_others, "type": type_unseen}
 
 
 async def follow_page(host: Host, lines: list[str]) -> None:
@@ -107,7 +111,7 @@ def read_stories(page: str) -> list[Story]:
 
 def fill_in(page: str, outputs: list[str]) -> str:
     """Returns the page with these outputs below its commands."""
-    left = iter(outputs)
+    left = (output.replace(CLOCK_YEAR, SHOWN_YEAR) for output in outputs)
 
     def rewrite(part: re.Match[str]) -> str:
         lines = [line for command in list_commands(part[3] or "") for line in (command, *next(left).splitlines())]

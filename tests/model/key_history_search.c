@@ -355,7 +355,7 @@ static void release_key(struct world *world)
 /* --- events --- */
 
 /* The rule knows that a home has moved only once the key has signed without the file, or the node has gone on without it. Until then, a node
- * that the agent cannot ask looks like one next to a spare: RUNTIME.md says so. */
+ * that the agent cannot ask looks like one next to a spare: MOVE.md says so. */
 static bool is_moved_home_known(const struct world *world)
 {
     return !world->has_home_moved || world->history.is_file_unused ||

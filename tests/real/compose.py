@@ -1,4 +1,4 @@
-"""Tests that `docker compose up -d` changes nothing after a failed patch, a good one, a rollback and an upgrade at a height, with the hook of RUNTIME.md as it is printed.
+"""Tests that `docker compose up -d` changes nothing after a failed patch, a good one, a rollback and an upgrade at a height, with the hook of DOCKER.md as it is printed.
 
     STAGGER=build/dev/stagger python3 -m tests.real.compose      as root, with Compose 2 or later
 
@@ -26,7 +26,7 @@ from tests.real.height_drivers import vote_for_upgrade
 from tests.real.rollback import await_trial_end, show
 from tests.support.net import need_stagger, poll, skip
 
-GUIDE = (SOURCE / "node/guide/RUNTIME.md").read_text().partition("\n### Docker Compose\n")[2].partition("\n### ")[0]
+GUIDE = (SOURCE / "node/guide/DOCKER.md").read_text().partition("\n## Docker Compose\n")[2].partition("\n## ")[0]
 OTHER_VARIABLES = "# the operator's\nSECRET=a b\n"
 PATCH = "simd:patch"
 
