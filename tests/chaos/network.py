@@ -55,6 +55,10 @@ CHAINS |= {f"{name}, sentry": replace(chain, first_turn_height=30, options=(*cha
            for name, chain in CHAINS.items()}
 LATE_JAIL = "cosmos, late jail"  # with the window of a real chain
 CHAINS[LATE_JAIL] = replace(CHAINS["cosmos"], options=("--signed-blocks-window", "10000"))
+# For the short stories of table/. Each node replays all blocks, so a young chain costs less.
+YOUNG, NEAR_TURN = "cosmos, too young for turns", "cosmos, just before a turn"
+CHAINS[YOUNG] = replace(CHAINS[LATE_JAIL], first_turn_height=30)
+CHAINS[NEAR_TURN] = replace(CHAINS[LATE_JAIL], first_turn_height=550)
 VOTING = "kira, with time to vote"
 VOTE_OPTIONS = ("--proposal-time", "42s", "--enactment-time", "6s")
 CHAINS[VOTING] = replace(CHAINS["kira"], options=VOTE_OPTIONS)

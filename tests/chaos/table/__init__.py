@@ -1,0 +1,1 @@
+"""The table of situations and troubles: see README.md."""
