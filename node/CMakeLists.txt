@@ -386,6 +386,7 @@ add_library(stagger_node STATIC
     rollcall/report.c
     rollcall/rollcall.c
     rollcall/tally.c
+    rpc/ask.c
     rpc/http.c
     rpc/kinds.c
     rpc/pace.c
@@ -397,8 +398,10 @@ add_library(stagger_node STATIC
     rpc/reply_peers.c
     rpc/reply_set.c
     rpc/reply_tx.c
+    rpc/rest.c
     rpc/rpc.c
     rpc/sieve.c
+    rpc/spare.c
     rpc/url.c
     runtime/describe.c
     runtime/early_backup.c

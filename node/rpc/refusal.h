@@ -24,6 +24,12 @@ enum rpc_refusal {
 /* Returns what the node's error message means. The answer's outcome must be RPC_REFUSED. */
 enum rpc_refusal rpc_refusal(const struct rpc_answer *answer);
 
+/* Returns whether the node has refused the call since it has not reached that height. */
+static inline bool rpc_is_ahead_of_node(const struct rpc_answer *answer)
+{
+    return answer->outcome == RPC_REFUSED && rpc_refusal(answer) == RPC_SAYS_AHEAD;
+}
+
 /* Parses a node's answer to a broadcast into the result of CheckTx. CometBFT up to 0.38 reports a
  * rejection as a result with a code, and 1.x as an error with the code in its text. Returns false
  * with a fault for any other answer. */

@@ -11,10 +11,7 @@
 #include <unistd.h>
 
 #include "node/base/wake.h"
-#include "node/rpc/http.h"
-#include "node/rpc/kinds.h"
-#include "node/rpc/pace.h"
-#include "node/rpc/refusal.h"
+#include "node/rpc/internal.h"
 #include "node/rpc/reply.h"
 #include "node/base/named.h"
 #include "node/base/disk.h"
@@ -33,62 +30,12 @@
 #define HEAD_FIRST_MS 1000
 #define HEAD_MAX_MS 60000
 #define SUSPECT_MS 600000
-#define TEXT_MAX 640 /* a URL, a method and a fault */
 
 /* What shows a node's head: whatever answers a call of the first one. reply_status() reads them all. */
 static const char *const heads[] = {"status", "commit", RPC_BLOCK_WITHOUT_TXS};
 #define HEAD_COUNT (sizeof heads / sizeof heads[0])
 
-struct endpoint {
-    struct rpc_url url;
-    uint32_t head; /* of heads[], until: */
-    int64_t head_ms, head_until_ms;
-    uint32_t running;               /* calls that are tried there */
-    int64_t rest_ms, rest_until_ms; /* of the last rest; 0 when well */
-    struct pace pace;               /* of one that says "later" */
-    int64_t suspect_until_ms;
-    struct fault suspicion;
-};
-
 #define BRIEF 4 /* part of the usual time */
-
-struct call {
-    uint64_t ticket;
-    char *method, *body;
-    size_t size;
-    struct sieve_limit limit; /* of its reply */
-    bool is_head;             /* a call of heads[0] at one endpoint, tried as: */
-    uint32_t head;
-    bool brief;        /* the first of them has taken all the time */
-    uint32_t wanted;   /* an endpoint or RPC_ANY */
-    uint32_t endpoint; /* where it is tried */
-    uint32_t tried;    /* a bit for each endpoint */
-    uint32_t later;    /* likewise: of these, who said "later" */
-    int64_t until_ms;  /* how long it waits for them, 0: nobody said so */
-    int64_t sent_us;   /* zclock_usecs() of its latest try */
-    uint32_t delays;   /* tries that did not count */
-    uint32_t kind;     /* for the pace */
-    bool is_urgent;    /* a transaction, which waits for no pace */
-    rpc_done *done;
-    void *owner;
-    struct rpc_transfer *transfer; /* NULL while it waits */
-    void *place;                   /* in its list */
-    char error[TEXT_MAX];          /* of the last try */
-};
-
-struct rpc {
-    zloop_t *loop;
-    struct rpc_http *http;
-    bool begins_with_own, allows_large_blocks;
-    char *ca_file;
-    struct endpoint endpoints[RPC_ENDPOINTS_MAX];
-    uint32_t endpoint_count, in_flight_max;
-    int64_t timeout_ms;
-    struct wake *wake;           /* for calls that wait until an endpoint may be asked */
-    zlistx_t *waiting, *running; /* of calls */
-    uint64_t last_ticket;
-    bool answering; /* within an rpc_done() */
-};
 
 /* --- endpoints --- */
 
@@ -155,6 +102,7 @@ void rpc_suspect(struct rpc *rpc, uint32_t endpoint, const char *why)
     e->suspect_until_ms = why ? zclock_mono() + SUSPECT_MS : 0;
     if (!why)
         return;
+    spare_drop_results(rpc, endpoint);
     fault_set(&e->suspicion, "%s", why);
     if (strncmp(why, e->url.shown, strlen(e->url.shown)) != 0)
         fault_within(&e->suspicion, e->url.shown);
@@ -203,6 +151,17 @@ static void begin_call(struct rpc *rpc, struct call *call, uint32_t endpoint)
     call->transfer = rpc_http_send(rpc->http, &request, call);
 }
 
+/* Returns after how long a call that is not sent has to be looked at again, or -1 to send it. */
+static int64_t measure_unsent_ms(const struct call *call, enum spare_way way)
+{
+    int64_t left_ms = call->not_before_ms - zclock_mono();
+    if (way == SPARE_SHARE || way == SPARE_REFUSE)
+        return 0;
+    if (way == SPARE_WAIT)
+        return INT64_MAX;
+    return left_ms > 0 ? left_ms : -1;
+}
+
 /* The first one whose endpoint may be asked now, of those that it puts off one that waits alone; NULL when there is none,
  * with *wake_ms until one may be. */
 static struct call *next_call(struct rpc *rpc, uint32_t *endpoint, int64_t *wake_ms)
@@ -217,8 +176,14 @@ static struct call *next_call(struct rpc *rpc, uint32_t *endpoint, int64_t *wake
         assert(*endpoint != RPC_ANY);
         const struct pace *pace = &rpc->endpoints[*endpoint].pace;
         int64_t left_us = pace->next_us - now_us;
+        enum spare_way way = spare_choose_way(rpc, call, *endpoint);
+        int64_t unsent_ms = measure_unsent_ms(call, way);
+        if (unsent_ms >= 0) {
+            *wake_ms = unsent_ms < *wake_ms ? unsent_ms : *wake_ms;
+            continue;
+        }
         if ((left_us <= 0 && !pace_is_method_throttled(pace, call->kind)) ||
-            (call->is_urgent && call->until_ms == 0))
+            way == SPARE_SEND_FIRST || (call->is_urgent && call->until_ms == 0))
             return call;
         if (left_us <= 0) {
             at = doubtful ? at : *endpoint;
@@ -247,11 +212,6 @@ static void begin_calls(struct rpc *rpc)
         }
         begin_call(rpc, call, endpoint);
     }
-}
-
-static void may_go_on(void *owner)
-{
-    begin_calls(owner);
 }
 
 /* Takes the reference of params. */
@@ -291,6 +251,7 @@ static void write_call(const struct rpc *rpc, struct call *call, const char *nam
     if (rpc->allows_large_blocks && strcmp(name, "block") == 0)
         call->limit.memory_max = LARGE_BLOCK_MEMORY;
     call->kind = kind_of(method, params);
+    call->subject = spare_read_subject(method, params);
     free(call->method);
     free(call->body);
     call->method = strdup(method);
@@ -307,12 +268,20 @@ void rpc_allow_large_blocks(struct rpc *rpc)
 uint64_t rpc_call(struct rpc *rpc, const char *method, json_t *params, uint32_t endpoint,
                   rpc_done *done, void *owner)
 {
+    return rpc_call_with(rpc, method, params, endpoint, (struct rpc_needs){0}, done, owner);
+}
+
+uint64_t rpc_call_with(struct rpc *rpc, const char *method, json_t *params, uint32_t endpoint,
+                       struct rpc_needs needs, rpc_done *done, void *owner)
+{
     assert(endpoint == RPC_ANY || endpoint < rpc->endpoint_count);
     assert(done != NULL && (params == NULL || json_is_object(params)));
     struct call *call = calloc(1, sizeof *call);
     assert(call != NULL);
     call->ticket = ++rpc->last_ticket;
     call->wanted = endpoint;
+    call->needs = needs;
+    spare_drop_results(rpc, RPC_ANY);
     call->is_head = endpoint != RPC_ANY && strcmp(method, heads[0]) == 0;
     if (call->is_head && zclock_mono() < rpc->endpoints[endpoint].head_until_ms)
         call->head = rpc->endpoints[endpoint].head;
@@ -320,8 +289,8 @@ uint64_t rpc_call(struct rpc *rpc, const char *method, json_t *params, uint32_t 
     call->done = done;
     call->owner = owner;
     call->is_urgent = strncmp(method, "broadcast_", strlen("broadcast_")) == 0;
-    call->place =
-        call->is_urgent ? zlistx_add_start(rpc->waiting, call) : zlistx_add_end(rpc->waiting, call);
+    call->place = call->is_urgent || needs.is_for_key ? zlistx_add_start(rpc->waiting, call)
+                                                      : zlistx_add_end(rpc->waiting, call);
     begin_calls(rpc);
     return call->ticket;
 }
@@ -373,6 +342,66 @@ static void answer_call(struct rpc *rpc, struct call *call, const struct rpc_ans
     call->done(call->owner, answer);
     rpc->answering = false;
     free_call(call);
+}
+
+static void fail_call(struct rpc *rpc, struct call *call)
+{
+    struct rpc_answer answer = {
+        .outcome = RPC_FAILED, .endpoint = RPC_ANY, .error_data = "", .text = call->error};
+    answer_call(rpc, call, &answer);
+}
+
+/* Ends a waiting call with the result of an earlier one, which the owner can cause to be dropped. */
+static void share_result(struct rpc *rpc, struct call *call, const struct shared_result *shared)
+{
+    json_t *result = json_incref(shared->result);
+    const struct rpc_answer answer = {.outcome = RPC_OK,
+                                      .endpoint = shared->endpoint,
+                                      .result = result,
+                                      .error_data = "",
+                                      .text = "",
+                                      .age_ms = zclock_mono() - shared->sent_ms};
+    zlistx_detach(rpc->waiting, call->place);
+    answer_call(rpc, call, &answer);
+    json_decref(result);
+}
+
+/* Counts a provider that rests as tried, and ends the waiting call if no endpoint is left. */
+static void skip_provider(struct rpc *rpc, struct call *call, uint32_t endpoint)
+{
+    call->tried |= 1u << endpoint;
+    memcpy(call->error, rpc->endpoints[endpoint].error, sizeof call->error);
+    if (choose(rpc, call) != RPC_ANY)
+        return;
+    zlistx_detach(rpc->waiting, call->place);
+    fail_call(rpc, call);
+}
+
+/* Deals with the first waiting call that needs no provider. Returns false if there is none. */
+static bool settle_unsent_call(struct rpc *rpc)
+{
+    for (struct call *call = zlistx_first(rpc->waiting); call; call = zlistx_next(rpc->waiting)) {
+        uint32_t endpoint = choose(rpc, call);
+        const struct shared_result *shared = spare_find_result(rpc, call, endpoint);
+        if (shared)
+            share_result(rpc, call, shared);
+        else if (spare_choose_way(rpc, call, endpoint) == SPARE_REFUSE)
+            skip_provider(rpc, call, endpoint);
+        else
+            continue;
+        return true;
+    }
+    return false;
+}
+
+/* The count is limited, since each owner can call again at once. */
+static void may_go_on(void *owner)
+{
+    struct rpc *rpc = owner;
+    for (uint32_t i = 0; rpc->spares_providers && i < SHARED_MAX; i++)
+        if (!settle_unsent_call(rpc))
+            break;
+    begin_calls(rpc);
 }
 
 /* "Later": the endpoint is there and has not looked at the question. A gateway that says 503 may also have lost its
@@ -435,11 +464,14 @@ static void try_next(struct rpc *rpc, struct call *call, const struct rpc_http_a
         call->place = zlistx_add_start(rpc->waiting, call);
         return;
     }
-    if (try_other_head(rpc, call, reply))
-        return;
-    struct rpc_answer answer = {
-        .outcome = RPC_FAILED, .endpoint = RPC_ANY, .error_data = "", .text = call->error};
-    answer_call(rpc, call, &answer);
+    if (!try_other_head(rpc, call, reply))
+        fail_call(rpc, call);
+}
+
+static void repeat_try(struct rpc *rpc, struct call *call)
+{
+    call->tried &= ~(1u << call->endpoint);
+    call->place = zlistx_add_start(rpc->waiting, call);
 }
 
 /* CometBFT explains each error but that of an unknown method, and has no other codes than these (0.34 to 1.x,
@@ -522,9 +554,9 @@ static void on_answer(void *owner, void *subject, const struct rpc_http_answer *
         (void)snprintf(call->error, sizeof call->error, "%s: %s: %s", endpoint->url.shown,
                        call->method, fault.text);
     if (reply->was_delayed && call->delays++ < DELAYS_MAX) {
-        call->tried &= ~(1u << call->endpoint);
-        call->place = zlistx_add_start(rpc->waiting, call);
+        repeat_try(rpc, call);
     } else if (verdict != ANSWERED) {
+        spare_take_failure(rpc, call, reply, verdict == LATER);
         if (verdict == LATER)
             put_off(rpc, call, reply);
         try_next(rpc, call, reply);
@@ -539,53 +571,15 @@ static void on_answer(void *owner, void *subject, const struct rpc_http_answer *
                                     .error_code = envelope.error_code,
                                     .error_data = envelope.error_data,
                                     .text = envelope.result == NULL ? call->error : ""};
-        answer_call(rpc, call, &answer);
+        if (spare_take_answer(rpc, call, &answer, reply->size))
+            answer_call(rpc, call, &answer);
+        else
+            repeat_try(rpc, call);
     }
     json_decref(tree);
     if (reply->size > TRIM_BYTES)
         (void)malloc_trim(0);
     begin_calls(rpc);
-}
-
-/* --- calls that are waited for --- */
-
-struct asking {
-    struct rpc *rpc;
-    uint64_t ticket; /* 0: it has ended */
-    struct rpc_asked *asked;
-    uint32_t *left;
-};
-
-static void take_asked(void *owner, const struct rpc_answer *answer)
-{
-    struct asking *asking = owner;
-    struct rpc_asked *asked = asking->asked;
-    enum rpc_refusal says = answer->outcome == RPC_REFUSED ? rpc_refusal(answer) : RPC_SAYS_NOTHING;
-    asking->ticket = 0;
-    asked->refused = answer->outcome == RPC_REFUSED;
-    asked->gone = says == RPC_SAYS_PRUNED || says == RPC_SAYS_AHEAD || says == RPC_SAYS_MISSING;
-    asked->result = json_incref((json_t *)answer->result);
-    (void)fault_set(&asked->fault, "%s", answer->text);
-    if (--*asking->left == 0)
-        (void)zloop_timer(asking->rpc->loop, 0, 1, loop_end, NULL);
-}
-
-void rpc_ask(struct rpc *rpc, const char *method, json_t *const params[], struct rpc_asked asked[],
-             uint32_t count, uint32_t endpoint, const bool *interrupted)
-{
-    struct asking *calls = calloc(count + (size_t)1, sizeof *calls);
-    uint32_t left = count;
-    assert(calls != NULL);
-    for (uint32_t i = 0; i < count; i++) {
-        asked[i] = (struct rpc_asked){.result = NULL};
-        calls[i] = (struct asking){.rpc = rpc, .asked = &asked[i], .left = &left};
-        calls[i].ticket = rpc_call(rpc, method, params[i], endpoint, take_asked, &calls[i]);
-    }
-    while (left > 0 && !(interrupted && *interrupted))
-        (void)zloop_start(rpc->loop);
-    for (uint32_t i = 0; i < count; i++)
-        rpc_cancel(rpc, calls[i].ticket);
-    free(calls);
 }
 
 /* --- life --- */
@@ -658,8 +652,10 @@ void rpc_destroy(struct rpc **rpc_pointer)
     rpc_http_destroy(&rpc->http); /* before the bodies that it sends */
     free_calls(&rpc->waiting);
     free_calls(&rpc->running);
-    for (uint32_t i = 0; i < rpc->endpoint_count; i++)
+    for (uint32_t i = 0; i < rpc->endpoint_count; i++) {
+        spare_drop_results(rpc, i);
         rpc_url_destroy(&rpc->endpoints[i].url);
+    }
     wake_destroy(&rpc->wake);
     free(rpc->ca_file);
     free(rpc);

@@ -27,7 +27,7 @@
  * A call of "status" that names its endpoint asks what the node's head is. One that is there and does not tell it so is asked for
  * its latest commit, then for its latest block, and for a minute these come first; reply_status() reads all three.
  *
- * What CometBFT's refusals mean stands in refusal.h.
+ * What CometBFT's refusals mean stands in refusal.h. An agent also spares its providers: spare.h.
  *
  * I1 A reply is cut off while it arrives beyond reply_max bytes, or as soon as it would take more memory than its kind can (kinds.c,
  *    which also names the parts that arrive empty). Only one large reply is held at a time (http.h). It nests at most RPC_DEPTH_MAX deep,
@@ -84,6 +84,7 @@ struct rpc_answer {
     const char *error_data;
     /* one line to be shown: URL, method and what went wrong; "" when nothing did */
     const char *text;
+    int64_t age_ms; /* of a result that an earlier call has fetched (spare.h); otherwise 0 */
 };
 
 /* May call and cancel, but not destroy. */
