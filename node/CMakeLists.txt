@@ -168,6 +168,7 @@ add_library(stagger_node STATIC
     chain/submit_confirm.c
     chain/submit_facts.c
     chain/submit_send.c
+    chain/unexported.c
     chain/votes.c
     command/backup.c
     command/chain.c
@@ -207,6 +208,7 @@ add_library(stagger_node STATIC
     command/examples.c
     command/patch.c
     command/options.c
+    command/plan_risks.c
     command/plan_view.c
     command/prepare_image.c
     command/prepare_place.c
@@ -481,6 +483,7 @@ add_library(stagger_node STATIC
     status/concern_memory.c
     status/concern_network.c
     status/concern_node.c
+    status/concern_outlook.c
     status/concern_proposal.c
     status/concern_upgrade.c
     status/concern_validator.c
@@ -532,19 +535,24 @@ add_library(stagger_node STATIC
     upgrade/node_height.c
     upgrade/height.c
     upgrade/history.c
+    upgrade/notes.c
     upgrade/plan.c
     upgrade/plan_requests.c
     upgrade/next_binary.c
     upgrade/rehearse.c
     upgrade/reopen.c
     upgrade/rolling.c
+    upgrade/rolling_installed.c
     upgrade/halt.c
     upgrade/confirmed.c
     upgrade/target.c
     upgrade/era.c
     upgrade/binary_groups.c
+    upgrade/loss.c
     upgrade/missed_fork.c
     upgrade/missed_switch.c
+    upgrade/prospect.c
+    upgrade/prospect_report.c
     upgrade/readiness.c
     upgrade/report.c
     upgrade/halt_follow.c

@@ -1,0 +1,2 @@
+/* Loads and saves the notes about plans (notes.h). */
+#include <stddef.h>

@@ -1,0 +1,2 @@
+/* Collects the facts for the answer before a halt (prospect.h). */
+#include <stddef.h>
