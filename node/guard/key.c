@@ -230,7 +230,9 @@ void key_ask_sources(struct agent *agent)
         .pace_ms = pace_ms,
         .interval_ms = hastes ? READ_MS : pace_ms,
         .own_height = latest->height,
-        .own_time = latest->block_time};
+        .own_time = latest->block_time,
+        .is_idle = latest->height == 0 && now_ms >= key->hastes_until_ms,
+        .awaits_quiet = guard_awaits_key_release(agent)};
     key_scan_ask(key->scan, &wish);
 }
 

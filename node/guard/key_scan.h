@@ -9,6 +9,9 @@
  *         | has the key          | has the key's address --> the public key, once --> verified? --> found_vote()
  *         v
  *     status of the own node --> found_twin()
+ *
+ * A provisional commit can show a signature, but only a final one shows that there is none. Commits
+ * of chain.others are shared with the feed (node/rpc/spare.h).
  */
 #ifndef STAGGER_NODE_GUARD_KEY_SCAN_H
 #define STAGGER_NODE_GUARD_KEY_SCAN_H
@@ -55,6 +58,8 @@ struct key_scan_wish {
     int64_t interval_ms; /* a source whose latest round began within this time is left alone */
     uint64_t own_height; /* the own node's latest block; 0: it does not answer */
     struct instant own_time;
+    bool is_idle;      /* the own node does not answer, and no start waits or has just happened */
+    bool awaits_quiet; /* the key has signed elsewhere, and the operator can release it */
 };
 
 struct key_scan *key_scan_create(const struct key_scan_config *config);
@@ -66,6 +71,9 @@ void key_scan_aim(struct key_scan *scan, const struct key_target *target);
 
 /* Begins a round with each source for which one is due. */
 void key_scan_ask(struct key_scan *scan, const struct key_scan_wish *wish);
+
+/* Makes a round due with each source whose latest one has failed, even if it rests. */
+void key_scan_retry_sources(struct key_scan *scan);
 
 /* Takes a commit that the feed has read. */
 void key_scan_take_commit(struct key_scan *scan, const struct feed_commit *shown);
