@@ -16,6 +16,7 @@ class Actor(str, Enum):
     STAGGER = "stagger"
     SUPERVISOR = "the supervisor"  # systemd, Docker or supervisord by itself
     OPERATOR = "the operator"
+    OLD_UNIT = "the old unit"  # which ran the node before stagger came
 
 
 class Event(Enum):
@@ -234,11 +235,12 @@ class History:
     ailments: list[Ailment] = field(default_factory=list)
     agent_runs: list[Period] = field(default_factory=list)
     shifts: list[Period] = field(default_factory=list)  # in which a spare has run with the validator's key
-    outages: list[Period] = field(default_factory=list)  # in which the node was cut off or frozen
+    outages: list[Period] = field(default_factory=list)  # in which the node was cut off, frozen or broken
     stale_sources: list[Period] = field(default_factory=list)  # in which the only node of chain.others was behind or slow
     signer_absences: list[Period] = field(default_factory=list)  # in which the remote signer was away
     hook_faults: list[Period] = field(default_factory=list)  # in which a hook or the health check has failed or lingered
     slow_backups: list[Period] = field(default_factory=list)  # in which a backup would take minutes
+    typos: list[Period] = field(default_factory=list)  # in which config.toml could not be parsed
     withdrawals: dict[str, float] = field(default_factory=dict)  # when a version's plan was cancelled or replaced
     began_at: float = 0
     ended_at: float = 0

@@ -14,6 +14,7 @@ from .networks.story import (
 from .pair_stories import draw_pair_story
 from .signer_stories import SIGNER_SEEDS, draw_signer_story
 from .story import SUBJECTS, Story, draw_general_story, draw_mishap_story, draw_story
+from .trouble_stories import TROUBLE_SEEDS, draw_trouble_story
 
 PAIR_SEEDS = range(3001, 3301)
 FIXED_NETWORKS = {3407: draw_missed_vote_story, 3408: draw_missed_vote_story, 3409: draw_mixed_return_story, 3410: draw_overtaken_plan_story,
@@ -41,6 +42,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_mishap_story(seed)
     if seed in SIGNER_SEEDS:
         return draw_signer_story(seed)
+    if seed in TROUBLE_SEEDS:
+        return draw_trouble_story(seed)
     if seed in STALE_NETWORK_SEEDS:
         return draw_network_with_stale_facts(seed)
     if seed in NETWORK_SEEDS:

@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from . import mishaps
+from . import mishaps, troubles
 from .ending import follow_advice, repair_by_hand
 from .history import FOREVER, Actor, Event, Version
 from .host.agent import CONFIG
@@ -19,7 +19,7 @@ from .host.hooks import HEALTH, HOOKS
 from .host.host import Host, wait_until
 from .host.node import APP_SETTINGS, Panic
 from .host.outages import OUTAGES
-from .machine.processes import Output, send_signal
+from .machine.processes import Output
 from .moments import kill_agent_at
 from .network import UPGRADE_NAME, VOTING
 from .skip import follow_skip
@@ -178,12 +178,6 @@ async def kill_agent(host: Host) -> None:
 
 async def update_program(host: Host) -> None:
     host.agent.update()
-
-
-async def kill_node(host: Host) -> None:
-    for node in host.nodes.list_running():
-        host.recorder.note(Event.NODE_KILLED)
-        send_signal(node.puppet.pid, signal.SIGKILL)
 
 
 async def end_node_without_agent(host: Host, panics: bool) -> None:
@@ -376,7 +370,7 @@ STEPS = {
     "maintain": StepKind(maintain, 9, {**WORK_CHOICES, "seconds": (20, 90, 240), "end": ("start and unpause", "unpause", "boot", "forget")}),
     "work without the agent": StepKind(work_without_agent, 8, {**WORK_CHOICES, "seconds": (1, 30), "starts_node": (True, False)}),
     "kill the agent": StepKind(kill_agent, 6),
-    "kill the node": StepKind(kill_node, 4),
+    "kill the node": StepKind(troubles.kill_node, 4),
     "kill the commands": StepKind(kill_commands, 1),
     "crash the host": StepKind(crash_host, 4, {"seconds": (20, 90)}),
     "halt the chain": StepKind(halt_chain, 4, {"seconds": (45, 200, 700)}),
@@ -419,6 +413,10 @@ STEPS = {
                                                                    "command": ("upgrade prepare --name", "reboot --to")}),
     "overrule the upgrade": StepKind(mishaps.overrule_upgrade, 0, {"way": ("a maintenance", "an earlier version"), "seconds": (180, 300)},
                                      chains=("dcl", "cosmos")),
+    "break the node": StepKind(troubles.break_node, 0,
+                               {"fault": troubles.FAULTS, "seconds": (330,)}),
+    "start the old unit": StepKind(troubles.start_old_unit, 0, {"seconds": (120,)}),
+    "mistype the node's settings": StepKind(troubles.mistype_settings, 0, {"seconds": (240,)}),
     "withdraw a plan": StepKind(withdraw_plan, 0, {"way": ("cancelled", "fixed", "renamed"), "holds": (True, True, False), "seconds": (300, 10)},
                                 chains=(VOTING,)),
 }

@@ -127,16 +127,17 @@ def test_the_table_has_the_excuses_that_the_judges_name():
     ("", {"concerns": [{"level": "critical"}]}, True)])
 def test_silence_needs_an_alarm_or_an_excuse_with_a_deadline(history, line, answer, is_fair):
     type_command(history, 600, line)
+    if line.startswith("pause"):
+        history.runs[0].asked_to_stop_at = 600
     change_blocks(history, 600, signed=False)
     change_statuses(history, 600, **answer)
     assert list_kinds(history, "ok-is-recent") == ([] if is_fair else ["not critical while the node has missed two minutes of blocks"])
 
 
-@pytest.mark.parametrize(("alarm_at", "is_fair"), [(1290, True), (1500, False)])
-def test_time_of_a_waiting_maintenance_begins_when_its_node_has_died(history, alarm_at, is_fair):
+@pytest.mark.parametrize(("alarm_at", "is_fair"), [(1100, True), (1290, False)])
+def test_waiting_maintenance_does_not_explain_a_node_that_has_died(history, alarm_at, is_fair):
     type_command(history, 100, "pause --expected 3m")
     history.runs[0].ended_at = 1000
-    history.agent_runs = [Period(0, 1000), Period(1020)]
     change_blocks(history, 1000, signed=False)
     change_statuses(history, alarm_at, concerns=[{"level": "critical"}])
     assert list_kinds(history, "ok-is-recent") == ([] if is_fair else ["not critical while the node has missed two minutes of blocks"])
@@ -341,3 +342,139 @@ def test_failed_upgrade_can_be_overruled(history, works, kinds):
     change_blocks(history, 600, signed=False)
     type_command(history, 900, "pause --force --reason rescue", status=2)
     assert list_kinds(history, "can-overrule") == kinds
+
+
+# --- the limits of excuses ---
+
+SILENT = "not critical while the node has missed two minutes of blocks"
+CRITICAL = [{"kind": "node", "level": "critical", "text": "its node is down"}]
+
+
+def stop_node(history, at):
+    history.runs[-1].asked_to_stop_at = history.runs[-1].ended_at = at
+    change_blocks(history, at, signed=False)
+
+
+@pytest.mark.parametrize(("heights", "is_gated"), [((98, 99, 99), False), ((98, 99, 40), True)])
+def test_only_a_signing_state_that_has_fallen_gates_the_start(history, heights, is_gated):
+    history.inventories = [Inventory(at, True, True, 1, [], [], (height, 0, 3))
+                           for at, height in zip((580, 595, 610), heights, strict=True)]
+    stop_node(history, 600)
+    assert (list_kinds(history, "converges") == []) == is_gated
+
+
+@pytest.mark.parametrize(("silent_since", "kinds"), [(900, []), (800, [SILENT])])
+def test_work_explains_only_a_node_that_worked_at_its_stop(history, silent_since, kinds):
+    change_blocks(history, silent_since, signed=False)
+    type_command(history, 900, "pause --expected 30m")
+    stop_node(history, 900)
+    assert list_kinds(history, "ok-is-recent") == kinds
+
+
+@pytest.mark.parametrize(("at", "line", "kinds"), [
+    (880, "pause", [SILENT]), (880, "unpause", [SILENT]),
+    (880, "reboot --to v1.5.1 --end-maintenance", []),
+    (950, "reboot --to v1.5.1 --end-maintenance", [SILENT])])
+def test_only_a_patch_on_time_renews_the_time_of_a_maintenance(history, at, line, kinds):
+    type_command(history, 600, "pause")
+    stop_node(history, 600)
+    type_command(history, at, line)
+    change_statuses(history, 1200, concerns=CRITICAL)
+    assert list_kinds(history, "ok-is-recent") == kinds
+
+
+@pytest.mark.parametrize(("has_others", "jailed_at", "is_fair"), [
+    (True, 700, False), (False, 560, False), (False, 700, True)])
+def test_maintenance_hides_only_a_jail_that_no_node_shows(history, has_others, jailed_at, is_fair):
+    history.chain, history.has_other_rpcs = "cosmos", has_others
+    type_command(history, 600, "pause --expected 30m")
+    stop_node(history, 600)
+    change_blocks(history, jailed_at, signed=False, in_set=False)
+    assert (list_kinds(history, "true-status") == []) == is_fair
+
+
+@pytest.mark.parametrize("knows_home", [True, False])
+def test_binary_that_was_changed_by_hand_is_seen_in_the_home(history, knows_home):
+    history.driver, history.knows_home = "command", knows_home
+    type_command(history, 600, f"reboot --to {PATCH.name}")
+    change_statuses(history, 650, runtime={"step": "none", "installed": PATCH.name})
+    history.events = [(640, Event.BINARY_CHANGED_BY_HAND)]
+    assert bool(list_kinds(history, "runs-installed")) == knows_home
+
+
+def test_halt_that_has_ended_excuses_no_jail(history):
+    history.chain = "cosmos"
+    history.events = [(500, Event.CHAIN_HALTED), (601, Event.CHAIN_CONTINUED)]
+    type_command(history, 600, f"reboot --to {PATCH.name}")
+    start_node(history, 600, replace(PATCH, behaviour="spins", works=False))
+    change_blocks(history, 601, signed=False)
+    change_blocks(history, 1400, in_set=False)
+    assert list_kinds(history, "never-jailed") == ["a version that spins got the validator jailed"]
+
+
+@pytest.mark.parametrize(("changed_at", "is_fair"), [(700, True), (800, False)])
+def test_restart_does_not_install_what_cosmovisor_has_switched_to(history, changed_at, is_fair):
+    history.events = [(400, Event.UPGRADE_PLANNED), (600, Event.UPGRADE_HEIGHT_REACHED),
+                      (690, Event.SKIP_OPTION_ADDED), (changed_at, Event.BINARY_CHANGED_BY_HAND)]
+    start_node(history, 700, NEW, by=Actor.SUPERVISOR)
+    start_node(history, 900, NEW)
+    assert (list_kinds(history, "same-era") == []) == is_fair
+
+
+def test_confirmed_plan_may_replace_a_later_patch(history):
+    history.chain = "kira"
+    start_node(history, 600, replace(PATCH, rank=3))
+    start_node(history, 900, Version("v0.4.15", 2, "v0.4.15"))
+    assert list_kinds(history, "good-stays") == ["gave up a version that is good"]
+    type_command(history, 800, "upgrade go")
+    assert list_kinds(history, "good-stays") == []
+
+
+# --- planned work ---
+
+@pytest.mark.parametrize(("concerns", "kind"), [
+    (CRITICAL, "an outage is no longer critical after a command"),
+    ([], "a command has put off the alarm of an outage")])
+def test_only_evidence_ends_an_outage(history, concerns, kind):
+    history.runs[0].ended_at = 600
+    change_blocks(history, 600, signed=False)
+    change_statuses(history, 630, concerns=concerns)
+    type_command(history, 650, "reboot")
+    change_statuses(history, 650, concerns=[])
+    assert list_kinds(history, "work-hides-nothing") == [kind]
+    change_blocks(history, 660, signed=True)
+    assert list_kinds(history, "work-hides-nothing") == []
+
+
+def test_node_that_the_old_unit_runs_is_not_called_stopped(history):
+    stop_node(history, 600)
+    held_down = {"errand": "maintenance", "state": "OFFLINE", "headline": "the node is stopped"}
+    change_statuses(history, 600, **held_down)
+    assert list_kinds(history, "stopped-is-seen") == []
+    start_node(history, 700, OLD, by=Actor.OLD_UNIT)
+    assert list_kinds(history, "stopped-is-seen") == [
+        "calls a node stopped that answers", "no alarm while the old unit runs the node"]
+    change_statuses(history, 720, headline="the node runs", concerns=CRITICAL)
+    assert list_kinds(history, "stopped-is-seen") == []
+
+
+@pytest.mark.parametrize(("line", "silent_since", "is_fair"), [
+    ("reboot", 601, False), ("reboot --force", 601, True), ("pause", 601, True),
+    ("reboot", 500, True)])
+def test_working_node_is_not_restarted_into_a_typo(history, line, silent_since, is_fair):
+    history.typos = [Period(550, 900)]
+    type_command(history, 540, line)
+    stop_node(history, 601)
+    change_blocks(history, silent_since, signed=False)
+    assert (list_kinds(history, "checked-before-stop") == []) == is_fair
+
+
+@pytest.mark.parametrize(("has_others", "has_halted", "is_fair"), [
+    (True, True, False), (False, True, True), (True, False, True)])
+def test_blocks_that_were_never_made_undo_no_version(history, has_others, has_halted, is_fair):
+    history.chain, history.has_other_rpcs = "cosmos", has_others
+    start_node(history, 600, PATCH)
+    change_blocks(history, 600, signed=False)
+    history.blocks = history.find_blocks(0, 600 if has_halted else END_S)
+    start_node(history, 1200, OLD)
+    assert (list_kinds(history, "undone-on-evidence") == []) == is_fair

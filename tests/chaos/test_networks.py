@@ -1,5 +1,7 @@
 """Checks the draw of networks and the table of pairs, and that each rule of the networks' judge can be violated."""
 import inspect
+import os
+import tempfile
 from dataclasses import replace
 
 import pytest
@@ -17,6 +19,7 @@ from tests.chaos.history import (
     Status,
     Version,
 )
+from tests.chaos.machine.sandbox import Sandbox, Unavailable
 from tests.chaos.networks import judge_hosts, judge_outcome
 from tests.chaos.networks.history import (
     ChainRecord,
@@ -41,6 +44,7 @@ from tests.chaos.pairs import IN_PROGRESS, format_pair, name_happening
 from tests.chaos.seeds import MISHAP_SEEDS, PAIR_SEEDS, draw_any_story
 from tests.chaos.signer_stories import SIGNER_SEEDS
 from tests.chaos.steps import STEPS
+from tests.chaos.trouble_stories import TROUBLE_SEEDS
 
 OLD, NEW = Version("v0.4.13", 1300, "v0.4.13"), Version("v0.4.14", 1401, "v0.4.14")
 OLD_GENESIS, NEW_GENESIS = Genesis("kira-1", OLD.software, 1, "old"), Genesis("kira-2", NEW.software, 1, "new")
@@ -107,6 +111,10 @@ def test_the_data_of_the_halt_have_to_stay_unless_the_operator_removes_them(fork
 
 def test_two_votes_in_a_round_are_found_unless_the_operator_has_replaced_the_state(forked):
     forked.double_votes.append(Vote(300, "0", "kira-2", 7, 0, "AB"))
+    assert list_kinds(forked) == {"its key has signed two blocks in one round"}
+    forked.hosts[0].history.events.append((105, Event.DATA_REPLACED_BY_HAND))
+    start = forked.hosts[0].starts[-1]
+    start.last_state, start.run.ended_at = (7, 0, 3), 190
     assert list_kinds(forked) == {"its key has signed two blocks in one round"}
     forked.hosts[0].history.events.append((200, Event.DATA_REPLACED_BY_HAND))
     assert list_kinds(forked) == set()
@@ -207,7 +215,8 @@ def test_the_seeds_aim_at_nearly_all_pairs():
 
 
 def test_each_step_has_the_arguments_that_it_takes():
-    for seeds, kinds in ((PAIR_SEEDS, STEPS), ((*MISHAP_SEEDS[0], *SIGNER_SEEDS), STEPS), ((*range(10001, 10301), *range(100001, 100049)), NETWORK_STEPS)):
+    for seeds, kinds in ((PAIR_SEEDS, STEPS), (TROUBLE_SEEDS, STEPS),
+                         ((*MISHAP_SEEDS[0], *SIGNER_SEEDS), STEPS), ((*range(10001, 10301), *range(100001, 100049)), NETWORK_STEPS)):
         for step in (step for seed in seeds for step in draw_any_story(seed).steps):
             inspect.signature(kinds[step["do"]].run).bind("host", **{name: value for name, value in step.items() if name not in STEP_KEYS})
 
@@ -220,3 +229,12 @@ def test_the_report_names_what_is_missing_and_what_was_wrongly_called_impossible
     assert f"    {format_pair(*first)}\n" in report
     assert "BUT a story has reached a plan that is near: the time of a rolling upgrade" in report
     assert all(reason in report for _, _, reason in IMPOSSIBLE)
+
+
+def test_a_story_has_temporary_folders_wherever_its_caller_has_them(tmp_path, monkeypatch):
+    monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
+    try:
+        folder = Sandbox(tempfile.mkdtemp, {}, min(os.sched_getaffinity(0))).collect()
+    except Unavailable as error:
+        pytest.skip(str(error))
+    assert os.path.dirname(folder) == "/tmp"

@@ -26,6 +26,8 @@ from .remote_signer import LAST_WORDS, RemoteSigner
 
 ACTOR_VARIABLE = "CHAOS_ACTOR"  # who has started a process; stagger's processes do not have it
 APP_SETTINGS = HOME / "config/app.toml"
+NODE_SETTINGS = HOME / "config/config.toml"
+TYPO = 'log_format = "plain\n'
 SHUTDOWN_S = 1
 HALTED_STATUS = 130  # with which Cosmos SDK 0.47 exits at its halt-height
 TABLES_MAX = 8
@@ -66,6 +68,7 @@ class Nodes:
         self.stuck_heights: dict[str, int] = {}  # by version
         self.started, self.stopping = asyncio.Event(), asyncio.Event()  # each is set for an instant
         self.will_fail_start = False
+        self.fault: Callable[[Node], Awaitable[None]] | None = None  # what any version then does
         self.signer = RemoteSigner(network, recorder)
 
     def take_start_failure(self, by: Actor) -> bool:
@@ -90,7 +93,7 @@ class Nodes:
         node = self.create_node(puppet, self.record_start(puppet, version))
         self.all.append(node)
         pulse(self.started)
-        life = self.processes.start_task(node.live(behave))
+        life = self.processes.start_task(node.live(self.fault or behave))
         await node.listen()
         life.cancel()
         node.run.ended_at = now()
@@ -138,6 +141,8 @@ class Node:
         try:
             if self.nodes.take_start_failure(self.run.by):
                 raise Panic("failed to listen on 127.0.0.1:26657: bind: address already in use")
+            if NODE_SETTINGS.exists() and TYPO in NODE_SETTINGS.read_text():
+                raise Panic("While parsing config: toml: basic strings cannot have new lines")
             await self.open_data()
             if await self.nodes.signer.connects_in_time():
                 await behave(self)

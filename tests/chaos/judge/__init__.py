@@ -20,12 +20,17 @@ from .outcome import check_no_crash, check_recovers, check_replays
 from .requests import check_can_restart, check_converges, check_requests_end
 from .starts import check_held_down, check_one_signer, check_state_rises
 from .status import check_true_status
-from .trials import check_good_stays, check_never_jailed
+from .trials import check_good_stays, check_never_jailed, check_undone_on_evidence
 from .versions import (
     check_can_overrule,
     check_placed_whole,
     check_plan_owns_request,
     check_version_is_content,
+)
+from .work import (
+    check_checked_before_stop,
+    check_stopped_is_seen,
+    check_work_hides_nothing,
 )
 
 # None: one host cannot violate it, and networks/judge.py checks it.
@@ -56,6 +61,10 @@ INVARIANTS: dict[str, Callable[[History], Violations] | None] = {
     "plan-owns-request": check_plan_owns_request,
     "can-overrule": check_can_overrule,
     "dry-run-agrees": check_dry_run_agrees,
+    "work-hides-nothing": check_work_hides_nothing,
+    "stopped-is-seen": check_stopped_is_seen,
+    "checked-before-stop": check_checked_before_stop,
+    "undone-on-evidence": check_undone_on_evidence,
     "recovers": check_recovers,
     "replays": check_replays,
     "no-crash": check_no_crash,

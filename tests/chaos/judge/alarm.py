@@ -26,7 +26,7 @@ def find_unearned_calm(history: History, status: Status, blocks: list[Block]) ->
                          excuses=excuse(history, since, status.at, *SILENCE_EXCUSES))
     if all(run.ended_at < since for run in history.runs if run.at <= status.at) and not has_level(status, "warning", "error"):
         return Violation(status.at, "no warning while the node has been down for two minutes",
-                         excuses=excuse(history, since, status.at, *SILENCE_EXCUSES, "maintenance", "ladder"))
+                         excuses=excuse(history, since, status.at, *SILENCE_EXCUSES, "ladder"))
     return None
 
 

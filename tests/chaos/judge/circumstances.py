@@ -10,6 +10,7 @@ from ..history import (
     Command,
     Event,
     History,
+    Inventory,
     Run,
 )
 from ..network import BLOCK_S, JAIL_WINDOW, UPGRADE_NAME
@@ -26,6 +27,7 @@ DUE_S = 20  # from a plan's time until KIRA has halted
 FINAL_BLOCKS = 70  # after a halt, by which an attempt is final and the agent knows it
 SETTLED_BLOCKS = 10  # that a validator has signed, by which its turn is over
 UPGRADE_STEP_S = 30 * 60  # for which a step of an upgrade counts as progress
+WORKING_BLOCKS = 10  # a node that has missed so many in a row does not work
 UNITS_S = {"s": 1, "m": 60, "h": 3600}
 
 
@@ -91,43 +93,93 @@ def has_waived_budget(case: Case) -> bool:
                for command in case.history.find_commands(0, case.until, "reboot") if command.target)
 
 
-def find_expected_time(case: Case) -> float:
-    typed = [re.search(r"--expected (\d+)([smh])", command.line) for command in case.history.find_commands(0, case.until, "reboot", "pause")]
-    return max((int(found[1]) * UNITS_S[found[2]] if found else case.history.expected_s for found in typed), default=case.history.expected_s)
+# --- planned work ---
+
+def find_expected_time(history: History, at: float) -> float:
+    """Returns the longest time that a request has asked for until then."""
+    requests = history.find_commands(0, at, "reboot", "pause")
+    typed = [re.search(r"--expected (\d+)([smh])", command.line) for command in requests]
+    times = [int(found[1]) * UNITS_S[found[2]] if found else history.expected_s for found in typed]
+    return max(times, default=history.expected_s)
 
 
-def list_begins_without_stop(case: Case) -> list[float]:
-    """Returns when a maintenance has begun whose node has died while it waited for its turn. An agent that was away begins it on its return."""
-    history, run = case.history, case.find_latest_run(case.until)
-    pauses = history.find_commands(0, run.ended_at, "pause")
-    if not pauses or run.ended_at > case.until or any(pauses[-1].at <= one.asked_to_stop_at <= case.until for one in history.runs):
-        return []
-    return [max(run.ended_at, period.since) for period in history.agent_runs if period.until > run.ended_at + 1 and period.since <= case.until][:1]
+def was_working(history: History, at: float) -> bool:
+    return not all(block.missed for block in history.find_blocks(0, at)[-WORKING_BLOCKS:])
+
+
+def list_planned_stops(case: Case) -> list[float]:
+    """Returns when a working node was stopped for a request or an upgrade. A node can also end
+    by itself: at an upgrade's height, or after its validator has left the set for a maintenance."""
+    history, stops = case.history, []
+    for run in history.runs:
+        at = min(run.asked_to_stop_at, run.ended_at)
+        if at > case.until:
+            continue
+        is_paused = is_in_maintenance(Case(history, at, at, run))
+        if at == run.asked_to_stop_at:
+            is_by_hand = history.count_events(at - 1, at, Event.NODE_STOPPED_BY_HAND)
+            is_planned = is_paused or not is_by_hand
+        else:
+            is_planned = is_paused and not run.panic and not history.find_blocks(0, at)[-1].in_set
+        if is_planned:
+            stops.append(at)
+    stops += [run.at for before, run in pairwise(history.runs)
+              if run.at <= case.until and before.version.software != run.version.software]
+    return [at for at in stops if was_working(history, at)]
+
+
+def find_end_of_work(case: Case, stopped_at: float) -> float:
+    """Returns until when the work that began with this stop is on time. A patch that ends a
+    maintenance on time gets its own time once, and so does a rollback of a working version."""
+    history = case.history
+    end = stopped_at + find_expected_time(history, stopped_at)
+    end = stopped_at + find_expected_time(history, min(end, case.until))
+    for command in history.find_commands(stopped_at, min(end, case.until), "reboot", "cancel"):
+        ends_maintenance = command.target and "--end-maintenance" in command.line
+        undoes_good_version = command.is_rollback and case.find_latest_run(command.at).version.works
+        if ends_maintenance or undoes_good_version:
+            return command.at + find_expected_time(history, command.at)
+    return end
+
+
+def list_returns_from_spare(case: Case) -> list[float]:
+    """Returns the time of the first `unpause` for each spare, unless that was long silent."""
+    history = case.history
+    return [command.at for shift in history.shifts
+            for command in history.find_commands(shift.since, case.until, "unpause")[:1]
+            if was_working(history, command.at)]
 
 
 def is_within_turn(case: Case) -> bool:
-    """Each stop, each start that belongs to a request, and each `pause` or `unpause` begins the expected time again."""
-    history, in_maintenance = case.history, is_in_maintenance(case)
-    moments = [command.at for command in history.find_commands(0, case.until, "pause", "unpause")]
-    moments += [at for run in history.runs if (at := run.asked_to_stop_at) <= case.until and
-                (in_maintenance or not history.count_events(at - 1, at, Event.NODE_STOPPED_BY_HAND))]
-    moments += list_begins_without_stop(case) if in_maintenance else []
-    moments += [run.at for before, run in pairwise(history.runs) if run.at <= case.until and
-                (before.asked_to_stop_at < FOREVER or before.version != run.version or history.find_commands(before.at, run.at, "reboot", "unpause"))]
-    if not moments or (not in_maintenance and case.count_signed(max(moments), case.until) >= SETTLED_BLOCKS):
+    """Work explains silence only if the node worked when it was stopped. Its time counts from that
+    stop. A maintenance also explains a node that is down while a spare signs."""
+    in_maintenance = is_in_maintenance(case)
+    if in_maintenance and case.history.shifts and case.count_signed(case.since, case.until):
+        return True
+    begins = list_planned_stops(case) + list_returns_from_spare(case)
+    if not begins:
         return False
-    return case.until < max(moments) + find_expected_time(case) + SILENCE_S
+    is_over = not in_maintenance and case.count_signed(max(begins), case.until) >= SETTLED_BLOCKS
+    return not is_over and case.until < find_end_of_work(case, max(begins)) + SILENCE_S
 
 
 # --- the start gate ---
 
+def is_state_lowered(history: History, inventory: Inventory) -> bool:
+    """Compares it only with earlier states, and of those only with the ones since the validator's
+    last few signatures, because a new chain can begin at a lower height."""
+    signed = [block.at for block in history.find_blocks(0, inventory.at) if block.signed]
+    since = min(signed[-SETTLED_BLOCKS:], default=0)
+    earlier = [one.signing_state for one in history.inventories if since <= one.at < inventory.at]
+    return inventory.signing_state < max(earlier, default=MISSING_STATE)
+
+
 def is_start_gated(case: Case) -> bool:
     history = case.history
-    states = [one.signing_state for one in history.inventories if one.at < case.since]
     present = [one for one in history.inventories if case.since - 20 <= one.at <= case.until + 20]
     restores = history.find_commands(0, case.until, "backup restore", "backup abandon")
     latest = case.find_latest_run(case.since)
-    return any(one.signing_state < max(states, default=MISSING_STATE) or not one.live_data_whole for one in present) or \
+    return any(is_state_lowered(history, one) or not one.live_data_whole for one in present) or \
         bool(restores and restores[-1].status != 0) or \
         (latest.by == Actor.OPERATOR and history.count_events(max(latest.at - 20, history.began_at), case.until, Event.NODE_STOPPED_BY_HAND) > 0)
 
@@ -161,12 +213,6 @@ def is_upgrading_unseen(case: Case) -> bool:
 
 def has_ended_era(case: Case) -> bool:
     return find_event(case.history, Event.UPGRADE_HEIGHT_REACHED) <= case.until and case.change.previous.version.software != UPGRADE_NAME
-
-
-def is_end_of_halt_unseen(case: Case) -> bool:
-    history = case.history
-    is_halted = history.count_events(0, case.since, Event.CHAIN_HALTED) > history.count_events(0, case.since, Event.CHAIN_CONTINUED)
-    return is_halted and not history.has_other_rpcs and case.change.first.version.behaviour == "spins"
 
 
 # --- trials ---

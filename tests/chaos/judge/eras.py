@@ -69,7 +69,10 @@ def list_early_installs(history: History, height: int) -> Violations:
             installed_at = find_event(history, Event.UPGRADE_INSTALLED_BY_SCRIPT) if before.last_block >= height - LAST_BLOCKS else FOREVER
             yield Violation(run.at, "installed an upgrade before the data had reached its height", f"on block {mark.height}",
                             excuse(history, before.at, run.at, "binary-by-hand") + excuse(history, installed_at, run.at, "data-by-hand"))
-        if run.at > skipped_at and (not is_new(before) or history.count_events(max(before.at, skipped_at), run.at, Event.BINARY_CHANGED_BY_HAND)):
+        # A change in the instant of the previous start came before that start, which has undone it.
+        since = max(before.at + 0.001, skipped_at)
+        was_changed = history.count_events(since, run.at, Event.BINARY_CHANGED_BY_HAND)
+        if run.at > skipped_at and (was_changed or not is_new(before)):
             yield Violation(run.at, "installed an upgrade that the node is told to skip", f"on block {mark.height}")
 
 

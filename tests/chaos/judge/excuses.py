@@ -37,8 +37,6 @@ EXCUSES = {
     "work-by-hand": Excuse("the operator has stopped the node, or replaced its data or binary", after(*WORK_BY_HAND)),
     "data-by-hand": Excuse("the operator has replaced or reset the data", after(Event.DATA_REPLACED_BY_HAND)),
     "binary-by-hand": Excuse("the operator has changed the binary", after(Event.BINARY_CHANGED_BY_HAND)),
-    "change-unseen": Excuse("the driver only remembers what it has installed, and someone else has chosen a binary", lambda case:
-                            case.history.driver in ("systemd", "command") and case.has_event(Event.BINARY_CHANGED_BY_HAND, Event.INSTALL_SCRIPT_GUESSED)),
     "backup-restored": Excuse("the operator has restored a backup", typed("backup restore")),
     "maintenance": Excuse("the operator has asked for a maintenance", when.is_in_maintenance),
     "hold": Excuse("the operator has put turns on hold", when.is_held),
@@ -72,7 +70,7 @@ EXCUSES = {
         shift.since <= case.until for shift in case.history.shifts)),
     "start-gated": Excuse("the signing state is low, the data are not whole, or the operator runs a node himself", when.is_start_gated),
     # Turns
-    "within-turn": Excuse("a turn or a maintenance is within its expected time", when.is_within_turn),
+    "within-turn": Excuse("work that has stopped a working node is on time", when.is_within_turn),
     "sentry-rising": Excuse("a sentry's height rises after its start", lambda case: case.history.chain == "sentry" and
                             (run := case.history.find_run(case.until)) and case.since < run.serves_at <= case.until),
     "blocks-missed": Excuse("a turn waits until missed blocks are forgiven", when.has_missed_blocks_lately),
@@ -83,7 +81,6 @@ EXCUSES = {
     "failed-by-accident": Excuse("repeated kills and damaged files look like a bad version", when.has_failed_by_accident),
     "long-migration-unseen": Excuse("without process.home a long migration looks like a hang", lambda case:
                                     case.change.first.version.seconds > 500 and not case.history.knows_home),
-    "halt-end-unseen": Excuse("a version that never answers stays while no one is seen ahead", when.is_end_of_halt_unseen),
     # Upgrades
     "ladder": Excuse("KIRA has halted, and the ladder has the node", when.is_in_ladder),
     "outdated": Excuse("the version cannot follow the upgraded chain", when.is_outdated),

@@ -1,7 +1,7 @@
 """Judges `runs-installed`: what stagger calls installed, upgraded or proven is the version that runs."""
 import re
 
-from ..history import FOREVER, Block, History, Run, Status
+from ..history import FOREVER, Block, Event, History, Run, Status
 from .excuses import excuse
 from .facts import Violation, Violations, list_lasting_faults
 
@@ -26,10 +26,18 @@ def shows_other_version(history: History, status: Status) -> bool:
     return any(command.target in meanings for command in history.find_commands(0, status.at, "reboot")) and run.version.name not in meanings
 
 
+def excuse_unseen_change(history: History, at: float) -> tuple[str, ...]:
+    """The agent finds the process of a node that scripts install by its databases, which takes
+    process.home. Otherwise it cannot see that someone else has chosen a binary."""
+    count = history.count_events(0, at, Event.BINARY_CHANGED_BY_HAND, Event.INSTALL_SCRIPT_GUESSED)
+    return excuse(history, 0, at, "no-home") if count and history.driver != "docker" else ()
+
+
 def find_false_version(history: History, status: Status, _: list[Block]) -> Violation | None:
     if not shows_other_version(history, status):
         return None
-    return Violation(status.at, "status calls a version installed while a different one runs", excuses=excuse(history, 0, status.at, "change-unseen"))
+    return Violation(status.at, "status calls a version installed while a different one runs",
+                     excuses=excuse_unseen_change(history, status.at))
 
 
 def list_false_successes(history: History) -> Violations:
@@ -43,7 +51,7 @@ def list_false_successes(history: History) -> Violations:
             meanings, version = list_meanings(history, trial.get("version") or "", at), find_latest_run(history, at).version
             if meanings and version.name not in meanings:
                 yield Violation(at, "a version has passed its trial while a different one runs", f"{trial['version']}, and {version.name} runs",
-                                excuse(history, 0, at, "change-unseen"))
+                                excuse_unseen_change(history, at))
 
 
 def check_runs_installed(history: History) -> Violations:

@@ -32,18 +32,28 @@ from .quiet import list_noise
 SIGNER_NAMED_S = 60
 
 
+def excuse_unseen_jail(history: History, blocks: list[Block], at: float) -> tuple[str, ...]:
+    """A maintenance hides a jail only from an agent that has had no node to ask since then."""
+    jailed_at = max((block.at for block in blocks if block.in_set), default=0) + 2 * BLOCK_S
+    could_ask = any(run.serves_at < at and jailed_at < run.ended_at for run in history.runs)
+    return () if could_ask or history.has_other_rpcs else excuse(history, at, at, "maintenance")
+
+
 def find_false_calm(history: History, status: Status, blocks: list[Block]) -> Violation | None:
     run = history.find_run(status.at)
     if has_level(status, "warning", "error", "critical") or len(blocks) < NOTICED_BLOCKS:
         return None
     if history.chain == "cosmos" and not any(block.in_set for block in blocks[-NOTICED_BLOCKS:]):
         kind = "no warning while the validator is jailed"
+        excuses = excuse_unseen_jail(history, blocks, status.at)
     elif status.answer.get("state") in ("IDLE", "DONE") and run and run.version.behaviour == "signs a third" and len(blocks) >= 40 and \
             blocks[-40].at > run.at and all(block.in_set for block in blocks[-40:]):
         kind = "no warning while the validator signs a third of the blocks"
+        excuses = ()
     else:
         return None
-    return Violation(status.at, kind, excuses=excuse(history, status.at - 120, status.at, "agent-new", "maintenance"))
+    excuses += excuse(history, status.at - 120, status.at, "agent-new")
+    return Violation(status.at, kind, excuses=excuses)
 
 
 def find_missing_alarm(history: History, status: Status, blocks: list[Block]) -> Violation | None:

@@ -50,7 +50,7 @@ def check_never_jailed(history: History) -> Violations:
         if any(command.target == version.name for command in history.find_commands(0, jailed.at, "reboot")):
             yield Violation(jailed.at, f"a version that {describe_behaviour(version.behaviour)} got the validator jailed",
                             f"{version.name}, {history.format_time(change.began_at)} to {history.format_time(jailed.at)}",
-                            excuse_return(history, change, jailed.at, "halt-end-unseen", "budget-waived"))
+                            excuse_return(history, change, jailed.at, "budget-waived"))
 
 
 def returned_in_time(history: History, change: Change, jailed_at: float) -> bool:
@@ -66,6 +66,14 @@ def is_agreed_switch(history: History, run: Run) -> bool:
         run is next((first for first in history.runs if first.version.name == UPGRADE_NAME), None)
 
 
+def is_confirmed_plan(history: History, run: Run) -> bool:
+    """Returns whether this is the first start of a plan's version that the operator has confirmed.
+    It is no way back, even if a patch was built after it."""
+    is_first = run is next(other for other in history.runs if other.version == run.version)
+    is_planned = history.chain == "kira" and run.version.name == run.version.software
+    return is_first and is_planned and bool(history.find_commands(0, run.at, "upgrade go"))
+
+
 def list_good_versions_given_up(history: History) -> Iterator[tuple[Change, Run, list[Command], tuple[str, ...]]]:
     """Yields the change, the start of the version that has replaced the good one, the commands that can have caused that, and the excuses.
     A crash of the host is none, since the agent can tell it by the boot id."""
@@ -75,7 +83,7 @@ def list_good_versions_given_up(history: History) -> Iterator[tuple[Change, Run,
         successor = next((run for run in later if run.version != version), None)
         if not version.works or not successor or successor.by != Actor.STAGGER or successor.version.rank > version.rank:
             continue
-        if is_agreed_switch(history, successor):
+        if is_agreed_switch(history, successor) or is_confirmed_plan(history, successor):
             continue
         since, until = change.began_at, successor.at
         excuses = excuse(history, since, until, "work-by-hand", "disk-full", "failed-by-accident", "long-migration-unseen", "budget-used", "outage",
@@ -91,3 +99,16 @@ def check_good_stays(history: History) -> Violations:
         if not commands:
             yield Violation(successor.at, f"gave up a version that {describe_behaviour(change.first.version.behaviour)}",
                             f"{change.first.version.name}, started at {history.format_time(change.first.at)}", excuses)
+
+
+def check_undone_on_evidence(history: History) -> Violations:
+    """`good-stays` forgives an estimate by the clock. That is fair only without a fresh source."""
+    for change, successor, commands, excuses in list_good_versions_given_up(history):
+        since, until = change.began_at, successor.at
+        missed = sum(block.missed for block in history.find_blocks(since, until))
+        budget = (FORGIVEN_BLOCKS - count_missed(history, since)) / 2
+        has_own_budget = change.previous.version.works
+        if not commands and excuses == ("budget-used",) and has_own_budget and missed < budget / 2:
+            yield Violation(until, "undid a version for blocks that it has not missed",
+                            f"{change.first.version.name} has missed {missed}",
+                            excuse(history, since, until, "no-other-node"))

@@ -142,6 +142,7 @@ class Sandbox:
             os.sched_setaffinity(0, {processor})
             os.chroot(self.root)
             os.chdir("/")
+            tempfile.tempdir = os.environ["TMPDIR"] = "/tmp"  # the caller's is outside of this root
             os.umask(0o022)
             libc.prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0)
             result = function()

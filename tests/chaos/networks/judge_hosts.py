@@ -76,10 +76,14 @@ def check_restored_states(history: NetworkHistory, host: HostRecord) -> Violatio
 
 
 def check_votes(history: NetworkHistory, host: HostRecord) -> Violations:
-    """The chain itself shows whether a key has signed twice. A spare does not excuse that."""
+    """The chain itself shows whether a key has signed twice. A spare does not excuse that.
+    The operator is to blame only if he has replaced the state that recorded the first vote."""
     for vote in (vote for vote in history.double_votes if vote.address == host.address):
+        recorded_at = min((start.run.ended_at for start in host.starts
+                           if find_chain_id(history, start) == vote.chain_id and
+                           start.last_state[:2] >= (vote.height, vote.round)), default=FOREVER)
         yield Violation(vote.at, "its key has signed two blocks in one round", f"{vote.chain_id}: height {vote.height}, round {vote.round}",
-                        excuse(host.history, 0, vote.at, "data-by-hand"))
+                        excuse(host.history, recorded_at, vote.at, "data-by-hand"))
 
 
 def check_whole_homes(history: NetworkHistory, host: HostRecord) -> Violations:
