@@ -121,7 +121,31 @@ struct agent_follow {
 
 /* --- turns --- */
 
+/* What has kept a request from its turn in an open draw (status/draw_wait.h). */
+enum draw_obstacle {
+    HELD_BY_QUEUE,
+    HELD_BY_CLOCK,
+    HELD_BY_AWAY,     /* others are down */
+    HELD_BY_THIN,     /* commits have little more than two thirds */
+    HELD_BY_HEAVY,    /* this validator's power */
+    HELD_BY_UNSIGNED, /* the quarter's commits lack it */
+    HELD_BY_LATE,     /* the boundary's block came after the permit's end */
+    HELD_BY_PACE,
+    HELD_BY_COUNT,
+};
+
+struct draw_wait {
+    int64_t held_ms;
+    int64_t block_ms;      /* zclock_mono() of the latest block that counted for it, or 0 */
+    struct height weighed; /* the latest boundary among: */
+    uint32_t weights[HELD_BY_COUNT];
+    /* These are only shown. Each is of the latest draw with its obstacle. */
+    int64_t clock_ms;
+    double signed_percent, away_percent;
+};
+
 struct agent_turn {
+    struct draw_wait draw_wait;
     bool started; /* EVENT_START has been given */
 
     bool stepping; /* within coord_step() and its effects */
@@ -187,7 +211,16 @@ struct start_findings {
     uint64_t binary;                    /* identifies the file that was tried last */
 };
 
+/* What backups and versions hold on a disk that is filling up (backup/held_room.h). */
+struct held_room {
+    struct backup_run *run;
+    int64_t looked_ms; /* zclock_mono() from which the pause until the next look counts */
+    dev_t disk;
+    char text[2 * FAULT_MAX];
+};
+
 struct agent_node {
+    struct held_room held_room;
     struct start_findings findings;
     struct wake *decision; /* for agent_decide() */
     struct node_restart restart;

@@ -1,0 +1,2 @@
+/* Decides when a patch's backup begins. */
+#include <stdint.h>

@@ -1,0 +1,2 @@
+/* Adds up the room of backups and unused versions. */
+#include <stdint.h>

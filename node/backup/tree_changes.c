@@ -1,0 +1,2 @@
+/* Lists two folders, and marks the files that they share. */
+#include <stdint.h>

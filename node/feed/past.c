@@ -1,0 +1,2 @@
+/* Walks back through the boundaries of the last two hours. */
+#include <stdint.h>
