@@ -45,6 +45,7 @@ add_library(stagger_coord STATIC
     verdict.c
     view.c
     wake.c
+    work.c
 )
 add_library(stagger::coord ALIAS stagger_coord)
 set_target_properties(stagger_coord PROPERTIES

@@ -59,7 +59,7 @@ enum alarm_answer alarm_decide(const struct alarm_facts *facts)
         return excuse;
     if (facts->evidence_ms < limit_ms)
         return ALARM_RECENT;
-    if (awaits_idle_chain(facts, LIMIT_BLOCKS))
+    if (awaits_idle_chain(facts, LIMIT_BLOCKS) && facts->unanswered_ms < LIMIT_MS)
         return ALARM_IDLE_CHAIN;
     if (facts->is_sentry && facts->rose_ms < limit_ms)
         return ALARM_CATCHING_UP;

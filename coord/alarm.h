@@ -4,7 +4,7 @@
  * whichever is longer, unless one of these excuses applies:
  *
  *     excuse                          lasts
- *     a turn or a maintenance         for the planned time
+ *     planned work (work.h)           for its time
  *     the validator is out of the set while blocks come
  *     the chain has halted            while strangers confirm it: halt_is_proven()
  *     a step of an upgrade            for ALARM_STEP_MS without progress, while no one is ahead
@@ -14,10 +14,11 @@
  *
  * When an excuse ends, the node has the same minute to give evidence. On a chain that idles, blocks
  * are counted instead of timed, for as long as the next empty block is not overdue and the node
- * has peers.
+ * answers and has peers.
  *
- * Example: blocks take 6 s, and the node hangs at 12:00:00. The alarm rings at 12:01:00. A turn that
- * is planned for two minutes and begins at 12:00:30 would put that off until 12:03:30. */
+ * Example: blocks take 6 s, and the node hangs at 12:00:00. The alarm rings at 12:01:00, even if a
+ * restart begins at 12:00:30. If a restart of two minutes had stopped the working node at 12:00:00,
+ * it would ring at 12:03:00. */
 #ifndef STAGGER_COORD_ALARM_H
 #define STAGGER_COORD_ALARM_H
 
@@ -56,6 +57,7 @@ struct alarm_facts {
     bool is_upgrade_past; /* someone has blocks from after the upgrade's halt */
 
     int64_t alone_ms; /* for so long the node has had no peers; 0: it has some, or needs none */
+    int64_t unanswered_ms; /* for so long it has not answered, although it should; or 0 */
 };
 
 enum alarm_answer {

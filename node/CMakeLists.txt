@@ -470,6 +470,7 @@ add_library(stagger_node STATIC
     status/advice.c
     status/alarm.c
     status/alarm_evidence.c
+    status/alarm_file.c
     status/blocker.c
     status/concern.c
     status/concern_agreed.c
@@ -483,6 +484,7 @@ add_library(stagger_node STATIC
     status/concern_memory.c
     status/concern_network.c
     status/concern_node.c
+    status/concern_outage.c
     status/concern_outlook.c
     status/concern_proposal.c
     status/concern_upgrade.c

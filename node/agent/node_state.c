@@ -40,7 +40,7 @@ static bool is_restart_harmless(const struct agent *agent, const struct coord_no
     bool is_stuck = guard_is_node_stuck(agent);
     bool crashes = (guard_is_crashing(agent) || agent_turn_cannot_start(agent)) && !node->reachable;
     bool is_asked = agent->turn.asked_ms > agent->alarm.evidence.made_ms;
-    bool is_overdue = is_asked && agent->alarm.answer == ALARM_RINGS;
+    bool is_overdue = is_asked && agent->alarm.answer_for_restart == ALARM_RINGS;
     if (agent->core.memory.errand != ERRAND_REBOOT)
         return false;
     if (agent_is_upgrading(agent))

@@ -13,6 +13,7 @@
 #include "node/upgrade/target.h"
 #include "node/guard/guard.h"
 #include "node/state/permit.h"
+#include "node/status/planned.h"
 
 #define NAME_WAIT_MS 5000 /* for the target's binary to print its version */
 #define NAME_AGAIN_MS 10
@@ -553,10 +554,21 @@ static json_t *carry_out(struct agent *agent, struct control_client *client,
                                                 : agent_order(agent, client, request);
 }
 
+/* Looks at the concerns before a command can remove their symptoms. */
+static void note_command(struct agent *agent, const struct agent_request *request)
+{
+    agent->log.notified_ms = 0;
+    agent_notifications_poll(agent);
+    planned_take_command(agent,
+                         agent_is_key_release(agent, request) && guard_signs_elsewhere(agent));
+}
+
 void agent_operator(struct agent *agent, struct control_client *client,
                     const struct agent_request *request)
 {
     struct agent_request resolved = *request;
+    if (!request->dry_run)
+        note_command(agent, request);
     if (agent_is_key_release(agent, request) && request->wait &&
         agent_waits_for_quiet_key(agent, request->force, agent_now())) {
         await_quiet_key(agent, client, request);

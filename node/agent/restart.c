@@ -194,7 +194,7 @@ void restart_add_sight(struct agent *agent, struct owner_sight *sight)
 static json_t *judge_overdue_node(const struct agent *agent)
 {
     const struct guard_progress *progress = &agent->guard.progress;
-    enum alarm_answer answer = agent->alarm.answer;
+    enum alarm_answer answer = agent->alarm.answer_for_restart;
     bool is_working =
         agent->alarm.is_migrating || (progress->catches_up && guard_is_node_rising(agent));
     bool is_gone = !progress->answers && (answer == ALARM_HALT || answer == ALARM_OUT_OF_SET);

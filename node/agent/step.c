@@ -7,6 +7,7 @@
 #include "node/agent/peers.h"
 #include "node/guard/guard.h"
 #include "node/state/permit.h"
+#include "node/status/planned.h"
 #include "node/state/role.h"
 #include "node/upgrade/upgrade.h"
 #include "coord/say.h"
@@ -161,6 +162,7 @@ void agent_step(struct agent *agent, struct coord_event *event)
     const struct coord_memory before = agent->core.memory;
     coord_step(&agent->core, event, &effects);
     follow_requests(agent, event, &before);
+    planned_follow_turn(agent);
     if (!agent->follow.blind) /* a replay has the blocks */
         journal_append_event(agent->journal, &agent->core, event, &effects);
     bool durable = persist(agent, &effects);

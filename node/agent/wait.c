@@ -148,6 +148,8 @@ static json_t *judge(const struct agent *agent, const struct agent_waiter *waite
     if (waiter->goal == GOAL_BACK && agent->follow.blind && !agent_is_follower(agent) &&
         agent->core.memory.state == COORD_SETTLING)
         return reached("back", "in the set again, as the chain reports; blocks cannot be read");
+    if (waiter->goal == GOAL_OUT && agent->follow.blind && agent_is_away(agent))
+        return judge_out(agent, waiter); /* no block comes while its only source is stopped */
     if (!agent->turn.started || (agent->core.recovering && !agent_is_follower(agent)))
         return NULL; /* what the chain will say of us is not known yet */
     switch (waiter->goal) {

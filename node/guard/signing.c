@@ -374,6 +374,7 @@ void guard_note_start(void *owner)
     struct guard_signing *s = &agent->guard.signing;
     bool has_changed = s->is_final || s->needs_restart;
     guard_note_key_start(agent);
+    agent->alarm.node_started_ms = zclock_mono();
     s->was_running = s->has_seen_last_run = true;
     s->is_final = s->needs_restart = s->was_stopped = s->is_owner_current = false;
     s->down_height = 0;

@@ -61,13 +61,15 @@ struct concern {
     enum message_kind kind;
     enum concern_subject whose;
     enum message_level level;
-    bool once;          /* a single event, whose end is not reported */
-    bool is_recovering; /* fixed, but this validator does not sign yet */
-    bool is_earlier;    /* seen by a previous agent, and nothing is known since */
-    int64_t settle_ms;  /* it is not reported before it lasts this long; 0: the default */
-    int64_t since_ms;   /* Unix time */
-    int64_t listed_ms;  /* how long it has been in the list */
-    int64_t due_ms;     /* Unix time: when the upgrade comes that it is about; 0: none */
+    bool once;           /* a single event, whose end is not reported */
+    bool is_recovering;  /* fixed, but this validator does not sign yet */
+    bool is_earlier;     /* seen by a previous agent, and nothing is known since */
+    bool is_outage;      /* the node or the validator does not do its job */
+    bool is_same_outage; /* it is not reported while the report of an outage stands */
+    int64_t settle_ms;   /* it is not reported before it lasts this long; 0: the default */
+    int64_t since_ms;    /* Unix time */
+    int64_t listed_ms;   /* how long it has been in the list */
+    int64_t due_ms;      /* Unix time: when the upgrade comes that it is about; 0: none */
     char about
         [MESSAGE_ABOUT_MAX]; /* tells one case of a kind from the next: message_is_same_case() */
     char text[MESSAGE_TEXT_MAX];

@@ -301,6 +301,26 @@ static struct reported_concern *find_reported(struct queue_file *file,
     return NULL;
 }
 
+static bool is_outage_reported(const struct queue_file *file)
+{
+    for (uint32_t i = 0; i < file->reported_count; i++)
+        if (file->reported[i].is_outage)
+            return true;
+    return false;
+}
+
+/* Returns whether a problem is more urgent than it was reported, and notes since when its level is
+ * higher. That has to last like a new problem. */
+static bool track_worsening(struct reported_concern *reported, const struct concern *concern)
+{
+    if (concern->level <= reported->level)
+        reported->worse_ms = 0;
+    else if (reported->worse_ms == 0)
+        reported->worse_ms = zclock_mono();
+    return strlen(concern->about) > strlen(reported->about) ||
+           (reported->worse_ms != 0 && zclock_mono() - reported->worse_ms >= MESSAGE_SETTLE_MS);
+}
+
 /* Queues a message for a problem that is new and has lasted long enough, or has become more urgent,
  * and records it as reported. Returns whether it did. It also resets the time since which the
  * problem was gone. */
@@ -311,7 +331,8 @@ static bool report_begin_if_due(struct message_queue *queue, const struct concer
     int64_t settle_ms = concern->settle_ms > 0 ? concern->settle_ms : MESSAGE_SETTLE_MS;
     if (reported)
         reported->gone_ms = 0;
-    if (concern->is_recovering || (reported && strlen(concern->about) <= strlen(reported->about)) ||
+    if (concern->is_recovering || (reported && !track_worsening(reported, concern)) ||
+        (concern->is_same_outage && is_outage_reported(file)) ||
         (!reported && file->reported_count == REPORTED_MAX) ||
         (!concern->once && concern->listed_ms < settle_ms))
         return false;
@@ -320,6 +341,9 @@ static bool report_begin_if_due(struct message_queue *queue, const struct concer
         *reported = (struct reported_concern){.kind = concern->kind};
     }
     reported->once = concern->once;
+    reported->is_outage |= concern->is_outage;
+    if (concern->level > reported->level)
+        reported->level = concern->level;
     snprintf(reported->about, sizeof reported->about, "%s", concern->about);
     struct message message = {.kind = concern->kind, .level = concern->level};
     text_fit(message.text, sizeof message.text, "%s", concern->text);

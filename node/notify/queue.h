@@ -15,7 +15,7 @@
  *      MESSAGE_QUEUE_MAX, and the oldest makes room. A refused message is dropped only if the next one
  *      is accepted at once: until then the key or the URL might be wrong.
  *   N3 A concern that becomes more urgent is reported again, as the same case. One that becomes
- *      less urgent is not.
+ *      less urgent is not, nor is a further symptom of an outage that has been reported.
  *   N4 Every incident that is opened at PagerDuty is resolved. That of a single event, which has no
  *      end, is resolved at once.
  *   N5 Nothing here blocks, and nothing here decides anything for the agent.

@@ -61,6 +61,9 @@ static void load_reported_concern(struct queue_file *file, const json_t *object)
     struct reported_concern *reported = &file->reported[file->reported_count++];
     reported->kind = kind;
     reported->once = in_bool(object, "once");
+    reported->is_outage = in_bool(object, "outage");
+    const char *level = in_text(object, "level"); /* earlier releases have not stored it */
+    reported->level = *level ? message_parse_level(level) : MESSAGE_CRITICAL;
     copy_string_member(object, "id", reported->id, sizeof reported->id);
     copy_string_member(object, "about", reported->about, sizeof reported->about);
 }
@@ -167,9 +170,11 @@ static json_t *make_file_json(const struct queue_file *file)
     json_t *reported = json_array(), *queue = json_array();
     for (uint32_t i = 0; i < file->reported_count; i++) {
         const struct reported_concern *one = &file->reported[i];
-        json_array_append_new(reported, json_pack("{s:s, s:s, s:s, s:b}", "kind",
-                                                  message_kind_name(one->kind), "id", one->id,
-                                                  "about", one->about, "once", one->once));
+        json_array_append_new(reported,
+                              json_pack("{s:s, s:s, s:s, s:b, s:b, s:s}", "kind",
+                                        message_kind_name(one->kind), "id", one->id, "about",
+                                        one->about, "once", one->once, "outage", one->is_outage,
+                                        "level", message_level_name(one->level)));
     }
     for (uint32_t i = 0; i < file->count; i++)
         json_array_append_new(queue, make_queued_message_json(file->queue[i]));

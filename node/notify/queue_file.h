@@ -10,8 +10,10 @@
 /* A concern that has been reported and is not over. */
 struct reported_concern {
     enum message_kind kind;
-    bool once;
-    int64_t gone_ms; /* since when it is absent; 0: it is present; not stored */
+    enum message_level level; /* the highest that was reported */
+    bool once, is_outage;
+    int64_t worse_ms; /* since when its level is higher; 0: it is not; not stored */
+    int64_t gone_ms;  /* since when it is absent; 0: it is present; not stored */
     char id[MESSAGE_ID_MAX];
     char about[MESSAGE_ABOUT_MAX];
 };

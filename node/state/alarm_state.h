@@ -4,9 +4,11 @@
 #define STAGGER_NODE_STATE_ALARM_STATE_H
 
 #include "coord/alarm.h"
+#include "coord/work.h"
 #include "node/rpc/reply.h"
 #include "node/state/guard_state.h"
 
+#define ALARM_EXITS_KEPT 3
 #define WITNESS_PEERS_MAX 64
 #define WITNESS_OWN_IDS_MAX 48
 
@@ -35,6 +37,28 @@ struct excuse_start {
     bool is_removed;  /* the file is known to be gone */
 };
 
+/* When an excuse has last applied. */
+struct last_excuse {
+    int64_t at_ms;   /* 0: never */
+    uint64_t height; /* the latest block then, or at the agent's start */
+};
+
+/* How long the validator can stay silent before the chain jails it, as last seen. */
+struct jail_distance {
+    int64_t limit_ms;   /* without any missed block; 0: there is no limit, or none was ever seen */
+    int64_t left_ms;    /* of that, */
+    int64_t counted_ms; /* at this time */
+    bool is_shrinking;  /* nothing shows that the validator signs */
+};
+
+/* The exits of the node that no one has asked for. */
+struct node_exits {
+    uint64_t falls;                  /* runtime_falls() at the latest poll */
+    int64_t latest_ms;               /* 0: there was none */
+    bool has_answered;               /* since then */
+    int64_t at_ms[ALARM_EXITS_KEPT]; /* of those after which it had been back, the latest first */
+};
+
 struct agent_alarm {
     struct alarm_sight sight;
     struct dated_block evidence; /* the latest block with a signature; of a sentry, in sync */
@@ -42,14 +66,25 @@ struct agent_alarm {
     int64_t pace_ms;             /* the latest that was measured; 0: none */
     int64_t regular_gap_ms; /* the longest between the latest blocks if they were regular, or 0 */
     /* These are when something began or last happened; 0: it has not, or is over. */
-    int64_t started_ms, excused_ms, step_ms, worked_ms;
+    int64_t started_ms, step_ms, worked_ms;
+    int64_t node_started_ms; /* by this agent; guard_note_start() sets it */
     struct excuse_start turn, state_sync;
-    uint64_t counted_from; /* the latest block at the agent's start, or while an excuse applied */
-    uint64_t step_mark;    /* changes when an upgrade's step makes progress */
+    struct last_excuse excused, excused_for_restart;
+    struct work work;
+    struct jail_distance jail;
+    struct node_exits exits;
+    struct { /* what alarm.json has */
+        bool is_loaded;
+        int64_t saved_ms;
+        struct work work;
+        struct jail_distance jail;
+    } file;
+    uint64_t step_mark; /* changes when an upgrade's step makes progress */
     struct node_progress works;
     /* These are the conclusions of the latest poll. */
-    enum alarm_answer answer;
-    bool is_silent;            /* alarm_is_node_silent() */
+    enum alarm_answer answer;             /* for what is shown and sent */
+    enum alarm_answer answer_for_restart; /* for what is done: here each request has its time */
+    bool is_silent;                       /* alarm_is_node_silent() */
     bool is_loading;           /* the node works, and has not opened its RPC since its start */
     bool is_migrating;         /* the same, with a new version */
     bool might_migrate_unseen; /* it has not opened it, and its work cannot be watched */

@@ -19,6 +19,7 @@
 #define AROUND_BLOCKS 12 /* that a turn takes in addition to its work */
 #define UNMEASURED_PACE_MS 6000
 #define MIGRATION_PAUSE_MS 30000 /* a migration can rest for so long */
+#define RERUN_MS 3000 /* after an exit, work shows within this time that it has begun again */
 #define PAST_BLOCKS 2 /* nodes can have stored so many blocks beyond an upgrade's height */
 
 /* Returns how long ago `at_ms` was, or ALARM_NEVER for 0. */
@@ -84,6 +85,50 @@ static void end_excuse(const struct agent *agent, struct excuse_start *start, co
     *start = (struct excuse_start){.is_removed = true};
 }
 
+int64_t alarm_measure_turn_ms(struct agent *agent)
+{
+    return continue_excuse(agent, &agent->alarm.turn, TURN_FILE);
+}
+
+/* --- the node's exits --- */
+
+/* Notes the exits that no one has asked for. A driver that cannot see them leaves only the closed
+ * port to go by. A trial and an upgrade judge the exits of their versions themselves. */
+static void track_exits(struct agent *agent)
+{
+    struct node_exits *exits = &agent->alarm.exits;
+    const struct feed_own *own = agent_get_own_node(agent);
+    if (!agent->runtime)
+        return;
+    bool has_fallen = runtime_falls(agent->runtime) > exits->falls;
+    bool has_closed = runtime_traits(agent->runtime)->runs_commands && agent->follow.ready &&
+                      !own->answers && !strstr(own->why, "timed out");
+    bool is_left_alone = agent->node.step == STEP_NONE && agent->alarm.work.task == WORK_NONE &&
+                         !guard_has_previous_version(agent) && !agent_is_in_upgrade(agent) &&
+                         !guard_signs_elsewhere(agent);
+    exits->falls = runtime_falls(agent->runtime);
+    if (has_fallen)
+        exits->latest_ms = zclock_mono();
+    if ((has_fallen || has_closed) && exits->has_answered && is_left_alone) {
+        memmove(&exits->at_ms[1], exits->at_ms, sizeof exits->at_ms - sizeof *exits->at_ms);
+        exits->at_ms[0] = zclock_mono();
+    }
+    if (has_fallen || has_closed || !is_left_alone)
+        exits->has_answered = false;
+    else if (own->answers && own->seen_ms > exits->latest_ms)
+        exits->has_answered = true;
+}
+
+/* Returns whether the node fails in a way that rules out a migration. After an exit, one can have
+ * begun again. A version that keeps exiting has to stay up for longer before that is believed. */
+static bool is_node_failing(const struct agent *agent)
+{
+    if (agent->guard.cause.exits == 0 || agent->alarm.exits.latest_ms == 0)
+        return agent->node.fails || guard_is_crashing(agent);
+    return measure_age_ms(agent->alarm.exits.latest_ms) <
+           (guard_is_crashing(agent) ? WORK_START_MS : RERUN_MS);
+}
+
 /* --- an upgrade --- */
 
 /* Returns whether anyone is seen to have blocks from after the upgrade's halt. */
@@ -114,7 +159,7 @@ static bool might_load(const struct agent *agent)
     bool is_started = agent->node.step == STEP_NONE || agent->node.step == STEP_START;
     return is_opening && is_started && agent->runtime && !agent->guard.progress.answers &&
            runtime_health(agent->runtime) != RUNTIME_DOWN && !agent_is_in_maintenance(agent) &&
-           !agent->node.fails && !guard_is_crashing(agent);
+           !is_node_failing(agent);
 }
 
 /* Returns whether the agent can see the node's processes or its data. */
@@ -133,9 +178,11 @@ static void watch_migration(struct agent *agent)
     else if (node_progress_is_active(&alarm->works, runtime_pid(agent->runtime),
                                      place_home(agent->settings)))
         alarm->worked_ms = zclock_mono();
-    alarm->is_loading = is_watched && measure_age_ms(alarm->worked_ms) < MIGRATION_PAUSE_MS;
+    alarm->is_loading = is_watched && measure_age_ms(alarm->worked_ms) < MIGRATION_PAUSE_MS &&
+                        alarm->worked_ms > alarm->exits.latest_ms;
     alarm->is_migrating = alarm->is_loading && is_version_new(agent);
-    alarm->might_migrate_unseen = is_possible && !is_watched && is_version_new(agent);
+    alarm->might_migrate_unseen = is_possible && !is_watched && is_version_new(agent) &&
+                                  !agent->node.fails && !guard_is_crashing(agent);
 }
 
 /* Adds the facts about an upgrade in progress. A migration that cannot be watched counts as a step
@@ -195,6 +242,18 @@ static int64_t find_idle_gap_ms(const struct agent *agent)
     return is_disproved ? 0 : agent_get_idle_gap_ms(agent);
 }
 
+/* Returns how long the latest request has been worked on, in a turn that has lasted `turn_ms`. One
+ * that only waits for the next turn, or repeats a pause, does not count. */
+static int64_t measure_request_ms(const struct agent *agent, int64_t turn_ms)
+{
+    const struct coord_memory *memory = &agent->core.memory;
+    int64_t request_ms = measure_age_ms(agent->turn.obeyed_ms);
+    bool has_begun = memory->errand == ERRAND_NONE ||
+                     (memory->errand == ERRAND_REBOOT && memory->state == COORD_OFFLINE);
+    return has_begun && request_ms < turn_ms ? request_ms : turn_ms;
+}
+
+/* Lets any turn count as an excuse, even a repair, with a new time for each request. */
 static void add_turn_facts(struct agent *agent, struct alarm_facts *facts)
 {
     const struct coord_memory *memory = agent_find_turn_memory(agent);
@@ -205,8 +264,7 @@ static void add_turn_facts(struct agent *agent, struct alarm_facts *facts)
         end_excuse(agent, &agent->alarm.turn, TURN_FILE);
         return;
     }
-    facts->turn_ms =
-        planned_measure_work_ms(agent, continue_excuse(agent, &agent->alarm.turn, TURN_FILE));
+    facts->turn_ms = measure_request_ms(agent, alarm_measure_turn_ms(agent));
     facts->planned_ms = memory->expected_ms + AROUND_BLOCKS * facts->pace_ms;
 }
 
@@ -228,46 +286,72 @@ static struct alarm_facts gather_facts(struct agent *agent)
 {
     struct agent_alarm *alarm = &agent->alarm;
     const struct alarm_sight *sight = &alarm->sight;
-    uint64_t from =
-        alarm->evidence.height > alarm->counted_from ? alarm->evidence.height : alarm->counted_from;
-    struct alarm_facts facts = {
-        .evidence_ms = alarm_measure_evidence_ms(agent),
-        .watched_ms = track_duration_ms(&alarm->started_ms, true),
-        .excused_ms = measure_age_ms(alarm->excused_ms),
-        .block_ms = measure_block_age_ms(&alarm->latest),
-        .is_dated_by_header = alarm->latest.is_dated_by_header,
-        .blocks_since = height_before(height_at(alarm->latest.height), from).n,
-        .pace_ms = alarm->pace_ms > 0 ? alarm->pace_ms : UNMEASURED_PACE_MS,
-        .idle_ms = find_idle_gap_ms(agent),
-        .has_unseen_blocks = guard_chain_height(agent) > alarm->latest.height + PAST_BLOCKS,
-        .is_halt_proven = guard_is_halt_proven(agent),
-        .is_sentry = alarm_watches_sentry(agent),
-        .is_out_of_set = is_out_of_set(agent),
-        .rose_ms = measure_age_ms(sight->rose_ms),
-        .alone_ms = witness_measure_alone_ms(agent),
-        .state_sync_ms = track_state_sync_ms(agent)};
+    struct alarm_facts facts = {.evidence_ms = alarm_measure_evidence_ms(agent),
+                                .watched_ms = track_duration_ms(&alarm->started_ms, true),
+                                .block_ms = measure_block_age_ms(&alarm->latest),
+                                .is_dated_by_header = alarm->latest.is_dated_by_header,
+                                .pace_ms = alarm->pace_ms > 0 ? alarm->pace_ms : UNMEASURED_PACE_MS,
+                                .idle_ms = find_idle_gap_ms(agent),
+                                .has_unseen_blocks =
+                                    guard_chain_height(agent) > alarm->latest.height + PAST_BLOCKS,
+                                .is_halt_proven = guard_is_halt_proven(agent),
+                                .is_sentry = alarm_watches_sentry(agent),
+                                .is_out_of_set = is_out_of_set(agent),
+                                .rose_ms = measure_age_ms(sight->rose_ms),
+                                .alone_ms = witness_measure_alone_ms(agent),
+                                .state_sync_ms = track_state_sync_ms(agent)};
     add_turn_facts(agent, &facts);
     add_upgrade_facts(agent, &facts);
     return facts;
 }
 
+/* Completes the facts by when an excuse has last applied, decides, and notes a present excuse. */
+static enum alarm_answer decide_with_excuse(const struct agent_alarm *alarm,
+                                            struct alarm_facts *facts, struct last_excuse *excused)
+{
+    if (excused->height == 0)
+        excused->height = alarm->latest.height;
+    uint64_t from =
+        alarm->evidence.height > excused->height ? alarm->evidence.height : excused->height;
+    facts->excused_ms = measure_age_ms(excused->at_ms);
+    facts->blocks_since = height_before(height_at(alarm->latest.height), from).n;
+    enum alarm_answer answer = alarm_decide(facts);
+    if (alarm_is_excuse(answer) && answer != ALARM_CATCHING_UP) /* which has had its minute */
+        *excused = (struct last_excuse){.at_ms = zclock_mono(), .height = alarm->latest.height};
+    return answer;
+}
+
+/* Decides the answer that the operator gets, for which only planned work is an excuse. */
+static void decide_shown_answer(struct agent *agent, struct alarm_facts facts)
+{
+    struct agent_alarm *alarm = &agent->alarm;
+    int64_t spare_ms = status_measure_spare_silence_ms(agent);
+    facts.turn_ms = planned_is_on_time(agent) ? planned_measure_work_ms(agent) : ALARM_NEVER;
+    facts.planned_ms = ALARM_NEVER;
+    facts.unanswered_ms = status_measure_unanswered_ms(agent);
+    if (spare_ms < facts.evidence_ms) /* a member of the group can be the only one to show it */
+        facts.evidence_ms = spare_ms;
+    enum alarm_answer answer = decide_with_excuse(alarm, &facts, &alarm->excused);
+    agent->log.urgent += answer == ALARM_RINGS && alarm->answer != ALARM_RINGS;
+    alarm->answer = answer;
+}
+
+/* There are two answers, since a repair must be left to finish although it excuses nothing. If the
+ * alarm that is shown let a further restart begin, a slow node might never get through its start. */
 void alarm_poll(struct agent *agent)
 {
     struct agent_alarm *alarm = &agent->alarm;
     measure_blocks(agent);
-    if (alarm->counted_from == 0)
-        alarm->counted_from = alarm->latest.height;
     alarm_ask_node(agent);
+    track_exits(agent);
     watch_migration(agent);
-    const struct alarm_facts facts = gather_facts(agent);
-    enum alarm_answer answer = alarm_decide(&facts);
-    agent->log.urgent += answer == ALARM_RINGS && alarm->answer != ALARM_RINGS;
-    alarm->answer = answer;
+    struct alarm_facts facts = gather_facts(agent);
+    alarm->answer_for_restart = decide_with_excuse(alarm, &facts, &alarm->excused_for_restart);
     alarm->is_silent = alarm_is_node_silent(&facts);
-    if (alarm_is_excuse(answer) && answer != ALARM_CATCHING_UP) { /* which has had its minute */
-        alarm->excused_ms = zclock_mono();
-        alarm->counted_from = alarm->latest.height;
-    }
+    planned_follow_turn(agent);
+    decide_shown_answer(agent, facts);
+    alarm->jail = status_find_jail_distance(agent);
+    alarm_save_file(agent);
 }
 
 json_t *alarm_build_json(const struct agent *agent)

@@ -23,7 +23,18 @@ void alarm_ask_node(struct agent *agent);
 /* Returns whether the evidence is that of being in sync, and not a signature. */
 bool alarm_watches_sentry(const struct agent *agent);
 
+/* --- alarm_file.c --- */
+
+/* Reads the work in progress and the distance to jail, as the previous agent has left them. */
+void alarm_load_file(struct agent *agent);
+
+/* Writes both if they have changed. After a failure the next call tries again. */
+void alarm_save_file(struct agent *agent);
+
 /* --- alarm.c --- */
+
+/* Returns for how long the turn in progress has lasted, even across restarts of the agent. */
+int64_t alarm_measure_turn_ms(struct agent *agent);
 
 /* Decides whether the alarm rings, and stores that in agent->alarm. Call it each second. */
 void alarm_poll(struct agent *agent);

@@ -346,6 +346,8 @@ static struct agent_reason find_blocker_besides_group(const struct agent *agent,
 {
     enum coord_state state = agent->core.memory.state;
     struct advice down;
+    if (agent->log.waiting_for[0] && status_is_node_starting(agent))
+        return reason_format("agent", true, "%s", advise_on_starting_node(agent).text);
     if (agent->log.waiting_for[0])
         return reason_format("agent", true, "%s", agent->log.waiting_for);
     if (!agent->turn.started)

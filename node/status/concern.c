@@ -42,12 +42,12 @@ struct concerns *concerns_collect(const struct agent *agent)
     concerns_check_agreed(agent, all);
     concerns_check_network(agent, all);
     concerns_check_group(agent, all);
-    concerns_check_alarm(agent, all);
-    concerns_add_from_before_restart(agent, all);
+    concerns_check_outage(agent, all);
     concerns_check_proposals(agent, all);
     for (uint32_t i = 0; i < all->count; i++)
         concern_restore_start_time(agent, &all->list[i]);
     sort_by_urgency(all);
+    concerns_join_outage(agent, all);
     return all;
 }
 

@@ -13,7 +13,10 @@
  *   C3 a concern that kept the validator from signing ends when it signs again, and it has a minute
  *      for that.
  *   C4 the remedy is a list of words, apart from the sentence, and the agent would accept it.
- *   C5 while the last alarm rings (alarm.h), a concern is critical. */
+ *   C5 while the last alarm rings (alarm.h), a concern is critical.
+ *   C6 no command and no restart of the agent lowers the level of an outage. Only evidence does.
+ *   C7 an outage is notified once, however it is repaired. A node that is on its way back is not
+ *      notified for a minute, unless the last alarm rings. Each change for the worse is notified. */
 #ifndef STAGGER_NODE_STATUS_CONCERN_H
 #define STAGGER_NODE_STATUS_CONCERN_H
 
@@ -26,6 +29,10 @@
 #define CONCERNS_PAST 6
 #define CONCERN_ELSEWHERE "elsewhere" /* what the concern about a second signer is about */
 #define CONCERN_BEHIND_BLOCKS 10      /* a node that lags by fewer is only slow */
+
+/* Values of concern->settle_ms. */
+#define CONCERN_DOWN_SETTLE_MS 30000 /* a restart is not worth reporting */
+#define CONCERN_NEVER_SENT INT64_MAX
 
 /* Returns all present concerns, worst first; at equal urgency the validator's come before the
  * upgrade's, and those before the network's. The caller frees the list. */
@@ -46,6 +53,9 @@ const char *concerns_describe_end(void *agent, enum message_kind kind, const cha
 /* Returns the `about` key of a remembered concern of this kind that is active, or whose cause was
  * fixed less than a minute ago. Returns NULL if there is none. */
 const char *concern_find_recent(const struct agent *agent, enum message_kind kind);
+
+/* Returns whether the concerns that were remembered last have an outage. */
+bool concerns_have_outage(const struct agent *agent);
 
 /* Returns the keys headline, concerns and past, as JSON.md describes them. */
 json_t *concerns_json(const struct agent *agent, const struct concerns *all);
@@ -87,6 +97,20 @@ void concerns_check_group(const struct agent *agent, struct concerns *all);
 /* Adds to `all` that the evidence of a working node is overdue, unless a critical concern says why.
  * That one gets the distance to jail. Call it after the checks that know causes. */
 void concerns_check_alarm(const struct agent *agent, struct concerns *all);
+
+/* Adds to `all` an outage that a repair or a restart of the agent would hide, the last alarm, and a
+ * node that keeps dying. Call it after the checks that know causes. */
+void concerns_check_outage(const struct agent *agent, struct concerns *all);
+/* Marks the concerns of the complete list that belong to one outage, and when they are notified. */
+void concerns_join_outage(const struct agent *agent, struct concerns *all);
+/* Adds to `all` the outage that was listed last, unless it is known to be over. */
+void concerns_add_standing_outage(const struct agent *agent, struct concerns *all);
+/* Returns whether such a concern says that the node or the validator does not do its job. A
+ * penalty and a second signer are no symptoms of that, but cases of their own. */
+bool concern_is_outage(enum message_kind kind, const char *about, enum message_level level);
+/* Lets the concern that was just added, which can be NULL, replace a less urgent one of the same
+ * case. Returns where it is now. */
+struct concern *concern_raise(struct concerns *all, struct concern *added);
 
 /* Appends a concern and returns it, or NULL if the list is full. The caller can refine it until
  * the next one is added. With since_ms 0, it counts from when it was first listed. */

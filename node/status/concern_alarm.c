@@ -38,36 +38,16 @@ static struct concern *find_critical_cause(const struct agent *agent, struct con
     return NULL;
 }
 
-/* Returns the time until the chain jails the validator, or makes it inactive; INT64_MAX if it does
- * not, or that is not known. A stuck node's count of missed blocks is as old as its evidence. */
-static int64_t estimate_time_to_jail_ms(const struct agent *agent)
-{
-    const struct chain_facts *facts = agent_facts(agent);
-    int64_t silent_ms = alarm_measure_evidence_ms(agent), left = agent_misses_left(agent);
-    int64_t pace_ms = agent->alarm.pace_ms > 0 ? agent->alarm.pace_ms : agent_pace_ms(agent);
-    uint64_t in_a_row = facts->properties.max_mischance + facts->properties.mischance_confidence;
-    if (silent_ms == ALARM_NEVER)
-        silent_ms = zclock_mono() - agent->alarm.started_ms;
-    if (!settings_watches_only(agent->settings))
-        left = facts->properties_at.known && in_a_row > 0 ? (int64_t)in_a_row : -1;
-    else if ((uint64_t)facts->self_at.height > agent->alarm.evidence.height)
-        silent_ms -= (facts->self_at.height - (int64_t)agent->alarm.evidence.height) * pace_ms;
-    if (left < 0 || left > INT32_MAX || agent_is_follower(agent))
-        return INT64_MAX;
-    int64_t left_ms = left * pace_ms - (silent_ms > 0 ? silent_ms : 0);
-    return left_ms > 0 ? left_ms : 0;
-}
-
 /* Writes the clause about jail with its separator, or "" if there is no such risk. */
 static const char *describe_jail(const struct agent *agent, char text[JAIL_TEXT_MAX])
 {
-    int64_t left_ms = estimate_time_to_jail_ms(agent);
+    int64_t left_ms = status_get_time_to_jail_ms(agent);
     const char *deed = settings_watches_only(agent->settings) ? "jails" : "deactivates";
     char left[INPUT_DURATION_MAX];
     *text = '\0';
     if (left_ms == 0)
         snprintf(text, JAIL_TEXT_MAX, "; a chain that continues %s the validator by now", deed);
-    else if (left_ms < INT64_MAX)
+    else if (left_ms > 0 && left_ms < INT64_MAX)
         snprintf(text, JAIL_TEXT_MAX, "; a chain that continues %s the validator in about %s", deed,
                  concern_format_duration(left_ms, left));
     return text;
@@ -80,7 +60,7 @@ static struct advice advise_on_silent_node(const struct agent *agent)
     const struct advice log = remedy_advise_log(agent->settings);
     uint64_t own = sight->block.height, head = guard_chain_height(agent);
     bool is_busy =
-        agent->alarm.is_loading ||
+        agent->alarm.is_loading || status_is_node_starting(agent) ||
         (sight->answers && own + CONCERN_BEHIND_BLOCKS < head && guard_is_node_rising(agent));
     const struct advice cause =
         is_busy ? (struct advice){.text = ""} : advise_on_no_signature(agent);

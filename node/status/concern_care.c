@@ -37,7 +37,8 @@ static void check_endpoints(const struct agent *agent, struct concerns *all)
                      concern_has_node_error(all);
     bool outdated =
         is_endpoint_absent(verdict) &&
-        (agent->feed || concern_has_error(all, MESSAGE_NODE) || planned_explains_absence(agent));
+        (agent->feed || concern_has_error(all, MESSAGE_NODE) || planned_explains_absence(agent) ||
+         status_is_node_starting(agent) || agent_is_away(agent));
     uint32_t endpoint;
     for (uint32_t i = 0; (line = chain_warning(agent->chain, i, &endpoint)); i++) {
         const char *url = rpc_endpoint_url(agent->rpc, endpoint);

@@ -83,18 +83,51 @@ void status_track_node_downtime(struct agent *agent)
         *gone_ms = zclock_mono();
 }
 
-/* Returns how long the node has not answered, or 0 if it answers. */
-static int64_t measure_unanswered_ms(const struct agent *agent)
+int64_t status_measure_unanswered_ms(const struct agent *agent)
 {
     return agent->node.gone_ms > 0 && !status_node_answers(agent)
                ? zclock_mono() - agent->node.gone_ms
                : 0;
 }
 
+int64_t status_measure_start_ms(const struct agent *agent)
+{
+    int64_t started_ms = agent->alarm.node_started_ms;
+    return started_ms != 0 ? zclock_mono() - started_ms : INT64_MAX;
+}
+
+/* At a boot, systemd or Docker starts the node together with the agent. */
+bool status_is_node_starting(const struct agent *agent)
+{
+    const struct agent_alarm *alarm = &agent->alarm;
+    if (!agent->runtime || !is_meant_to_run(agent) || status_node_answers(agent) ||
+        (*agent->node.trouble && !start_is_delayed(agent->guard.answer)) ||
+        guard_is_crashing(agent) || agent_turn_cannot_start(agent) ||
+        owner_repeats_start(&agent->owner))
+        return false;
+    enum runtime_health health = runtime_health(agent->runtime);
+    int64_t started_ms = agent->alarm.node_started_ms;
+    if (started_ms == 0 && health != RUNTIME_UNKNOWN)
+        started_ms = agent->guard.key.opened_ms;
+    bool is_coming = health != RUNTIME_DOWN || start_is_delayed(agent->guard.answer);
+    return started_ms != 0 && zclock_mono() - started_ms < WORK_START_MS && is_coming &&
+           agent->guard.progress.shown_ms < started_ms &&
+           alarm->exits.latest_ms <= started_ms + AROUND_MS && !status_signs_without_rpc(agent);
+}
+
+struct advice advise_on_starting_node(const struct agent *agent)
+{
+    const struct advice log = remedy_advise_log(agent->settings);
+    struct advice advice = {.remedy = log.remedy};
+    text_fit(advice.text, sizeof advice.text,
+             "its node is starting, and has not opened its RPC yet: wait for that; %s", log.text);
+    return advice;
+}
+
 /* Returns whether the node has not answered for longer than even a replay of blocks may take. */
 static bool is_unanswered_for_long(const struct agent *agent)
 {
-    return measure_unanswered_ms(agent) >= SILENT_RETRIES * agent->turn.policy.retry_ms;
+    return status_measure_unanswered_ms(agent) >= SILENT_RETRIES * agent->turn.policy.retry_ms;
 }
 
 /* Returns whether the runtime's driver sees that the node is running. */
@@ -111,10 +144,15 @@ static bool can_see_signatures(const struct agent *agent)
                UNHEARD_BLOCKS * agent_pace_ms(agent) + AROUND_MS;
 }
 
+/* On a chain that idles, the latest block can be from long before the node fell silent. */
 bool status_signs_without_rpc(const struct agent *agent)
 {
+    int64_t seen_ms = agent->follow.block_seen_ms;
+    if (agent_may_idle(agent) &&
+        (seen_ms < agent->node.gone_ms || zclock_mono() - seen_ms >= HALTED_MS))
+        return false;
     return !status_node_answers(agent) && can_see_signatures(agent) &&
-           measure_unanswered_ms(agent) >= GONE_MS && measure_unsigned_ms(agent) == 0;
+           status_measure_unanswered_ms(agent) >= GONE_MS && measure_unsigned_ms(agent) == 0;
 }
 
 bool status_has_node_just_signed(const struct agent *agent)
@@ -136,7 +174,8 @@ bool status_has_node_just_signed(const struct agent *agent)
 }
 
 /* Returns whether the node has not answered for long enough to count as down. It gets more time
- * if it is seen running and misses no blocks, because it might be replaying. */
+ * if it is seen running and misses no blocks, because it might be replaying. On a chain that idles,
+ * a node that hangs misses none either. */
 static bool is_node_down(const struct agent *agent)
 {
     int64_t retries_ms = GONE_RETRIES * agent->turn.policy.retry_ms,
@@ -146,12 +185,14 @@ static bool is_node_down(const struct agent *agent)
     if (status_node_answers(agent) || agent->node.gone_ms == 0)
         return false;
     if (agent_is_follower(agent)) /* no signature shows that it works without its RPC */
-        return measure_unanswered_ms(agent) >=
+        return status_measure_unanswered_ms(agent) >=
                (coord_between_turns(agent->core.memory.state) ? GONE_MS : retries_ms);
-    if (missed == 0 && (can_runtime_see_node(agent) || status_signs_without_rpc(agent)))
+    bool would_misses_show = !agent_may_idle(agent) || agent->alarm.is_loading;
+    if (missed == 0 &&
+        ((can_runtime_see_node(agent) && would_misses_show) || status_signs_without_rpc(agent)))
         return is_unanswered_for_long(agent);
-    return missed >= GONE_MS ||
-           measure_unanswered_ms(agent) >= (awaited && GONE_MS < retries_ms ? GONE_MS : retries_ms);
+    return missed >= GONE_MS || status_measure_unanswered_ms(agent) >=
+                                    (awaited && GONE_MS < retries_ms ? GONE_MS : retries_ms);
 }
 
 bool status_signs_nothing(const struct agent *agent, int64_t least_ms, struct instant *since)
@@ -275,6 +316,8 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct advi
         *advice = advise_on_owed_start(agent, trouble);
     else if (*trouble)
         *advice = advise_on_exited_node(agent, trouble);
+    else if (status_is_node_starting(agent))
+        *advice = advise_on_starting_node(agent);
     else if (agent->alarm.is_loading ||
              (can_runtime_see_node(agent) && !out && !is_unanswered_for_long(agent)))
         *advice = advise_on_hanging_node(agent);

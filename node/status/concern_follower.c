@@ -9,8 +9,7 @@
 #include "node/status/follower.h"
 #include "node/status/planned.h"
 
-#define CATCH_UP_MS 60000 /* that a turn takes in addition to its work */
-#define SETTLE_MS 30000   /* a short lag is not worth a message */
+#define SETTLE_MS 30000 /* a short lag is not worth a message */
 
 /* --- its role --- */
 
@@ -60,10 +59,10 @@ static void check_follower_role(const struct agent *agent, struct concerns *all)
 static void check_follower_turn(const struct agent *agent, struct concerns *all)
 {
     const struct coord_memory *m = &agent->core.memory;
-    int64_t took_ms = agent->role.turn_ms > 0 ? zclock_mono() - agent->role.turn_ms : 0;
+    int64_t took_ms = planned_measure_work_ms(agent);
     bool awaits_stop = m->step == STEP_STOP && agent->node.lapsed_ms > 0;
     char took[INPUT_DURATION_MAX], meant[INPUT_DURATION_MAX];
-    if (planned_measure_work_ms(agent, took_ms) <= m->expected_ms + CATCH_UP_MS || awaits_stop)
+    if (!planned_is_overdue(agent) || awaits_stop)
         return;
     struct advice next = remedy_advise(SHELL_LINE("stagger", "unpause"), " ends it");
     if (!coord_in_maintenance(m))
@@ -77,7 +76,7 @@ static void check_follower_turn(const struct agent *agent, struct concerns *all)
                                    agent_now().ms - took_ms,
                                    "its %s is taking longer than the planned %s: %s so far; %s",
                                    coord_in_maintenance(m) ? "maintenance" : "restart",
-                                   concern_format_duration(m->expected_ms, meant),
+                                   concern_format_duration(agent->alarm.work.expected_ms, meant),
                                    concern_format_duration(took_ms, took), next.text),
                        next.remedy);
 }

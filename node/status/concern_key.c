@@ -4,8 +4,13 @@
 
 #include "node/guard/guard.h"
 #include "node/status/concern.h"
+#include "node/status/planned.h"
 #include "node/status/status.h"
 #include "proto/base/shown.h"
+
+/* A spare counts as silent after so long and so many blocks. */
+#define SILENT_MS 60000
+#define SILENT_BLOCKS 3
 
 /* Explains that the key has kept signing while a start waited, on a host where the agent sees no signing state. */
 static struct advice explain_unseen_state(void)
@@ -103,16 +108,74 @@ struct advice status_advise_on_key(const struct agent *agent)
     return status_explain_key(agent, key_judge_release(&sight, false));
 }
 
+int64_t status_measure_spare_silence_ms(const struct agent *agent)
+{
+    const struct key_signature *latest = &agent->guard.key.evidence.signature;
+    if (!guard_signs_elsewhere(agent) || latest->point.height == 0)
+        return INT64_MAX;
+    int64_t age_ms = instant_since(agent_now(), latest->time);
+    return age_ms > 0 ? age_ms : 0;
+}
+
+/* Returns whether blocks lack the spare's signature, or no blocks can show it any more. */
+static bool is_spare_silent(const struct agent *agent)
+{
+    const struct key_sight sight = guard_get_key_sight(agent);
+    const struct agent_alarm *alarm = &agent->alarm;
+    uint64_t signed_at = agent->guard.key.evidence.signature.point.height;
+    if (signed_at == 0 || status_measure_spare_silence_ms(agent) < SILENT_MS)
+        return false;
+    if (sight.quiet >= SILENT_BLOCKS || (alarm->evidence.height > 0 && alarm->is_silent &&
+                                         alarm->latest.height > signed_at + SILENT_BLOCKS))
+        return true;
+    return !sight.sees_new_blocks && !sight.is_unasked && alarm->is_silent &&
+           zclock_mono() - alarm->started_ms >= SILENT_MS && !agent_is_in_upgrade(agent);
+}
+
+static bool is_known_out_of_set(const struct agent *agent)
+{
+    return agent_is_ready(agent) && !agent_in_set(agent);
+}
+
+bool status_does_spare_sign(const struct agent *agent)
+{
+    int64_t silent_ms = status_measure_spare_silence_ms(agent);
+    bool is_watched = agent_is_ready(agent) && !agent->alarm.is_silent; /* as on an idle chain */
+    return silent_ms < INT64_MAX && (silent_ms < SILENT_MS || is_watched) &&
+           !is_spare_silent(agent) && !is_known_out_of_set(agent);
+}
+
+/* Reports that no node signs. That is a case of its own, so that it is notified although the
+ * operator knows of the spare. */
+static void report_silent_spare(const struct agent *agent, struct concerns *all)
+{
+    const struct advice advice = status_advise_on_key(agent);
+    int64_t silent_ms = status_measure_spare_silence_ms(agent);
+    char took[INPUT_DURATION_MAX];
+    concern_set_remedy(
+        agent,
+        concern_add(all, MESSAGE_SIGNING, MESSAGE_CRITICAL, "spare", agent_now().ms - silent_ms,
+                    "no node has been seen to sign for %s: check the other host, since this node "
+                    "is kept down; %s",
+                    concern_format_duration(silent_ms, took), advice.text),
+        advice.remedy);
+}
+
 void concerns_report_key_elsewhere(const struct agent *agent, struct concerns *all)
 {
-    /* With runtime.signs_on another node is meant to take over in a maintenance. */
-    bool is_planned = settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON) &&
-                      agent_is_in_maintenance(agent) && !guard_is_node_seen_running(agent);
+    bool is_returning = planned_returns_from_spare(agent);
+    bool is_planned =
+        (agent_is_in_maintenance(agent) || is_returning) && !guard_does_second_signer_run(agent);
     const struct advice advice = status_advise_on_key(agent);
-    concern_set_remedy(agent,
-                       concern_add(all, MESSAGE_NODE, is_planned ? MESSAGE_INFO : MESSAGE_CRITICAL,
-                                   CONCERN_ELSEWHERE, 0, "%s", advice.text),
-                       advice.remedy);
+    struct concern *concern =
+        concern_add(all, MESSAGE_NODE, is_planned ? MESSAGE_INFO : MESSAGE_CRITICAL,
+                    CONCERN_ELSEWHERE, 0, "%s", advice.text);
+    if (concern_set_remedy(agent, concern, advice.remedy) && is_planned)
+        concern->settle_ms = CONCERN_NEVER_SENT;
+    if (status_does_spare_sign(agent))
+        all->known |= 1u << MESSAGE_NODE | 1u << MESSAGE_AWAY | 1u << MESSAGE_SIGNING;
+    else if (is_spare_silent(agent) && !is_returning && !is_known_out_of_set(agent))
+        report_silent_spare(agent, all);
 }
 
 void concerns_check_signing_file(const struct agent *agent, struct concerns *all)

@@ -23,6 +23,7 @@ struct known_concern {
     enum message_kind kind;
     enum message_level level;
     bool is_earlier; /* it is from before the agent's start, and this one has not seen it */
+    bool is_listed;  /* it was in the latest list, and is not only kept for lack of news */
     bool once;
     bool cancelled; /* the upgrade that it was about */
     int64_t since_ms;
@@ -35,7 +36,7 @@ struct known_concern {
 };
 
 struct concern_memory {
-    struct known_concern now[CONCERNS_MAX];
+    struct known_concern now[CONCERNS_MAX]; /* the listed ones first */
     uint32_t count;
     struct known_concern past[CONCERNS_PAST]; /* the latest first */
 };
@@ -59,7 +60,8 @@ const char *concern_find_recent(const struct agent *agent, enum message_kind kin
     const struct concern_memory *memory = agent->concerns;
     for (uint32_t i = 0; memory && i < memory->count; i++) {
         const struct known_concern *known = &memory->now[i];
-        if (known->kind == kind &&
+        if (known->kind == kind && known->level > MESSAGE_INFO &&
+            strcmp(known->about, "exits") != 0 &&
             (known->returns_ms == 0 || agent_now().ms - known->returns_ms < RETURN_MS))
             return known->about;
     }
@@ -76,6 +78,39 @@ void concern_restore_start_time(const struct agent *agent, struct concern *conce
     concern->listed_ms = known ? agent_now().ms - known->listed_ms : 0;
 }
 
+static const struct known_concern *find_listed_outage(const struct concern_memory *memory)
+{
+    for (uint32_t i = 0; memory && i < memory->count; i++) {
+        const struct known_concern *known = &memory->now[i];
+        if (known->is_listed && concern_is_outage(known->kind, known->about, known->level))
+            return known;
+    }
+    return NULL;
+}
+
+bool concerns_have_outage(const struct agent *agent)
+{
+    return find_listed_outage(agent->concerns) != NULL;
+}
+
+void concerns_add_standing_outage(const struct agent *agent, struct concerns *all)
+{
+    const struct known_concern *known = find_listed_outage(agent->concerns);
+    bool is_back = agent->core.memory.state >= COORD_UNPAUSING && status_node_answers(agent) &&
+                   !agent->alarm.is_silent;
+    if (!known || (all->known >> known->kind & 1) || is_back)
+        return;
+    const struct advice next =
+        agent_is_in_maintenance(agent)
+            ? remedy_advise(SHELL_LINE("stagger", "unpause"), " ends the maintenance")
+            : remedy_advise_log(agent->settings);
+    struct concern *concern = concern_raise(
+        all, concern_add(all, known->kind, known->level, known->about, known->since_ms,
+                         "%s; nothing shows yet that this is over; %s", known->gist, next.text));
+    if (concern_set_remedy(agent, concern, next.remedy) && known->kind == MESSAGE_NODE)
+        concern->settle_ms = CONCERN_DOWN_SETTLE_MS;
+}
+
 void concerns_add_from_before_restart(const struct agent *agent, struct concerns *all)
 {
     const struct concern_memory *memory = agent->concerns;
@@ -90,14 +125,14 @@ void concerns_add_from_before_restart(const struct agent *agent, struct concerns
         bool is_known =
             (all->known >> known->kind & 1) || strcmp(known->about, CONCERN_ELSEWHERE) == 0;
         if (!known->is_earlier || !is_ours || known->level < MESSAGE_CRITICAL || is_known ||
-            concern_has_error(all, known->kind) || agent_is_in_maintenance(agent))
+            concern_has_error(all, known->kind))
             continue;
         struct concern *concern = concern_add(
             all, known->kind, known->level, known->about, known->since_ms,
             "%s; that was before the agent restarted, and it has seen no sign yet that this is over",
             known->gist);
         if (concern)
-            concern->is_earlier = true;
+            concern_raise(all, concern)->is_earlier = true;
     }
 }
 
@@ -132,6 +167,7 @@ static struct known_concern make_memory_entry(const struct concern_memory *memor
     struct known_concern known = {.kind = concern->kind,
                                   .level = concern->level,
                                   .is_earlier = concern->is_earlier,
+                                  .is_listed = true,
                                   .once = concern->once,
                                   .since_ms = concern->since_ms,
                                   .due_ms = concern->due_ms,
@@ -201,6 +237,7 @@ static bool parse_memory_entry(struct known_concern *known, const json_t *list, 
     *known = (struct known_concern){.kind = message_parse_kind(kind),
                                     .level = message_parse_level(in_text(object, "level")),
                                     .is_earlier = true,
+                                    .is_listed = true,
                                     .once = once,
                                     .cancelled = in_bool(object, "cancelled"),
                                     .since_ms = at_ms - took_ms,
@@ -245,7 +282,7 @@ void concerns_remember(struct agent *agent, const struct concerns *all)
     /* A concern whose state is not known at the moment stays as it was. */
     struct concern_memory *memory = agent->concerns;
     struct known_concern now[CONCERNS_MAX];
-    uint32_t kept = 0;
+    uint32_t kept = all->count;
     bool changed = false;
     for (uint32_t k = 0; k < all->count; k++) {
         now[k] = make_memory_entry(memory, &all->list[k]);
@@ -260,15 +297,16 @@ void concerns_remember(struct agent *agent, const struct concerns *all)
         if (listed)
             continue;
         if (!(all->known >> known->kind & 1)) {
-            memory->now[kept++] = *known;
+            known->is_listed = false;
+            if (kept < CONCERNS_MAX)
+                now[kept++] = *known;
             continue;
         }
         changed = true;
         if (!known->once && agent_now().ms - known->listed_ms >= BLINK_MS)
             record_concern_end(agent, known, memory->past);
     }
-    for (uint32_t k = 0; k < all->count && kept < CONCERNS_MAX; k++)
-        memory->now[kept++] = now[k];
+    memcpy(memory->now, now, kept * sizeof *now);
     memory->count = kept;
     if (changed)
         save_concern_memory(agent);

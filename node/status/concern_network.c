@@ -100,12 +100,18 @@ static void report_busy_node(const struct agent *agent, int64_t since_ms, struct
         log.remedy);
 }
 
+/* Returns the node's latest block. The agent might not have read so far. */
+static uint64_t find_node_height(const struct agent *agent)
+{
+    uint64_t read = view_head(agent_view(agent)).n, shown = agent->guard.progress.height;
+    return shown > read ? shown : read;
+}
+
 /* Reports that no blocks come, and whether this node or the whole chain has stopped, if that can
  * be told. */
 static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct concerns *all)
 {
-    const struct view *view = agent_view(agent);
-    uint64_t head = view_head(view).n, theirs = find_height_ahead(agent, head);
+    uint64_t head = find_node_height(agent), theirs = find_height_ahead(agent, head);
     const struct advice log = remedy_advise_log(agent->settings),
                         mend = advise_undo_or_restart(agent), restart = advise_restart(agent);
     char peers[STATUS_PEERS_MAX], sums[ROLLCALL_SUMMARY_MAX] = "";
@@ -181,7 +187,10 @@ static void check_block_production(const struct agent *agent, struct concerns *a
     int64_t silent_ms = agent->follow.ready ? measure_silence_ms(agent) : 0;
     bool tells = !agent->follow.halted && status_node_answers(agent);
     concern_mark_known(all, MESSAGE_HALTED, agent->follow.ready && tells && silent_ms == 0);
-    if (silent_ms > 0 && tells && !awaits_witnesses(agent) && !is_node_returning(agent) &&
+    bool is_reading_behind = silent_ms > 0 && !guard_is_node_stalled(agent) &&
+                             find_node_height(agent) > view_head(agent_view(agent)).n;
+    if (silent_ms > 0 && tells && !is_reading_behind && !awaits_witnesses(agent) &&
+        !is_node_returning(agent) &&
         (!concern_has_node_error(all) || status_is_hash_disputed(agent)))
         report_no_blocks(agent, agent_now().ms - silent_ms, all);
 }

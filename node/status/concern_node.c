@@ -18,7 +18,6 @@
 #include "node/upgrade/missed_fork.h"
 #include "node/upgrade/upgrade.h"
 
-#define GONE_MS 30000 /* a restart is not worth reporting */
 #define BURST_GAP_MS 10000
 #define HANGS_BLOCKS 2 /* the lag at which a node that signs nothing counts as hanging */
 
@@ -399,19 +398,21 @@ static struct shell_line choose_trouble_remedy(const struct agent *agent)
 }
 
 /* Returns the problem that keeps the agent from working, or "". While it reads blocks, one counts
- * only after it has lasted or kept returning for GONE_MS, because more blocks might follow. An
+ * only after it has lasted or kept returning for a while, because more blocks might follow. An
  * agent that is started during planned work can have no node to read blocks from. */
 static const char *find_agent_trouble(const struct agent *agent)
 {
     const struct agent_log *log = &agent->log;
     bool lacks_node = !status_node_answers(agent) || agent->guard.progress.catches_up;
-    if (!agent->follow.ready && lacks_node && planned_explains_absence(agent))
+    bool is_absence_known = planned_explains_absence(agent) || status_is_node_starting(agent) ||
+                            (agent->alarm.work.is_repair && agent_is_away(agent));
+    if (!agent->follow.ready && lacks_node && is_absence_known)
         return "";
     if (*find_obstacle(agent))
         return find_obstacle(agent);
     if (agent->follow.stage != AGENT_READING)
         return log->progresses ? "" : log->waiting_for;
-    return agent_measure_trouble_ms(agent) > GONE_MS ? log->trouble : "";
+    return agent_measure_trouble_ms(agent) > CONCERN_DOWN_SETTLE_MS ? log->trouble : "";
 }
 
 /* Reports a journal that cannot be written, or a full disk below agent.dir. */
@@ -443,6 +444,27 @@ static bool is_node_known_healthy(const struct agent *agent)
             chain == VERDICT_CHAIN_HALTED || chain == VERDICT_CHAIN_IDLES);
 }
 
+/* Returns whether the node's start is all that there is to say. A further start does not renew
+ * that time, and one after a crash or in a repair does not end the outage. */
+static bool is_start_ordinary(const struct agent *agent)
+{
+    const struct agent_alarm *alarm = &agent->alarm;
+    return status_is_node_starting(agent) && !planned_explains_absence(agent) &&
+           status_measure_unanswered_ms(agent) < WORK_START_MS && agent->guard.cause.exits == 0 &&
+           !alarm->work.is_repair && alarm->answer != ALARM_RINGS;
+}
+
+/* Shows that the node is starting. It is a warning once the validator is known to miss blocks. */
+static void report_starting_node(const struct agent *agent, struct concerns *all)
+{
+    bool is_missed = agent->alarm.is_silent && agent->alarm.answer != ALARM_STARTING;
+    struct concern *concern =
+        concern_add(all, MESSAGE_NODE, is_missed ? MESSAGE_WARNING : MESSAGE_INFO, "down", 0, "%s",
+                    advise_on_starting_node(agent).text);
+    if (concern)
+        concern->settle_ms = CONCERN_NEVER_SENT;
+}
+
 void concerns_check_node(const struct agent *agent, struct concerns *all)
 {
     bool ours = !agent->life.suspended && !agent->follow.halted;
@@ -466,6 +488,8 @@ void concerns_check_node(const struct agent *agent, struct concerns *all)
         report_missing_signer(agent, all);
     else if (down && *agent->node.missed && !status_is_node_worked_on(agent))
         report_missed_upgrade(agent, agent->node.missed, true, all);
+    else if (is_start_ordinary(agent))
+        report_starting_node(agent, all);
     else if (down)
         concern_set_remedy(agent,
                            concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down",
@@ -485,5 +509,6 @@ void concerns_check_node(const struct agent *agent, struct concerns *all)
     if (agent->turn.started && agent->feed && agent->follow.ready)
         check_node_blocks(agent, all);
     for (uint32_t i = 0; i < all->count; i++)
-        all->list[i].settle_ms = GONE_MS;
+        if (all->list[i].kind == MESSAGE_NODE && all->list[i].settle_ms == 0)
+            all->list[i].settle_ms = CONCERN_DOWN_SETTLE_MS;
 }

@@ -125,9 +125,7 @@ static int64_t measure_time_out_of_set(const struct agent *agent)
 /* Returns whether the validator has been paused for its turn for longer than planned. */
 static bool is_turn_overdue(const struct agent *agent)
 {
-    return is_paused_for_turn(agent) &&
-           planned_measure_work_ms(agent, measure_time_out_of_set(agent)) >
-               planned_get_turn_ms(agent);
+    return is_paused_for_turn(agent) && planned_is_overdue(agent);
 }
 
 /* Returns whether the validator returned to the set less than a minute ago, and its turn waits for
@@ -174,8 +172,8 @@ static bool can_version_be_late(const struct agent *agent)
            (agent->core.memory.state == COORD_OFFLINE || !status_is_version_working(agent));
 }
 
-/* Reports a turn or maintenance that has lasted `away_ms`, which is longer than planned. */
-static void report_overdue_turn(const struct agent *agent, struct concerns *all, int64_t away_ms)
+/* Reports a turn or maintenance that has lasted longer than planned. */
+static void report_overdue_turn(const struct agent *agent, struct concerns *all)
 {
     const struct coord_memory *m = &agent->core.memory;
     const struct validator_status status = status_compute(agent);
@@ -184,15 +182,15 @@ static void report_overdue_turn(const struct agent *agent, struct concerns *all,
     const struct advice log = remedy_advise_log(agent->settings);
     char took[INPUT_DURATION_MAX], meant[INPUT_DURATION_MAX], left[INPUT_DURATION_MAX];
     char jail[100] = "";
-    int64_t since_ms = agent_clock(agent).ms - away_ms, jail_ms = status_get_time_to_jail_ms(agent);
-    bool is_out =
-        (agent_is_ready(agent) && !agent_in_set(agent)) || agent->core.own.status == COORD_JAILED;
-    if (guard_signs_elsewhere(agent))
-        return; /* that is the cause, and says when the node can start */
+    int64_t away_ms = planned_measure_work_ms(agent), since_ms = agent_now().ms - away_ms;
+    int64_t jail_ms = status_get_time_to_jail_ms(agent);
+    if (status_measure_spare_silence_ms(agent) < INT64_MAX ||
+        (guard_signs_elsewhere(agent) && !coord_in_maintenance(m)))
+        return; /* the concerns about the key say whether anyone signs */
     concern_format_duration(away_ms, took);
-    concern_format_duration(m->expected_ms, meant);
-    if (settings_watches_only(agent->settings) && jail_ms < INT64_MAX && !is_out &&
-        agent_misses_left(agent) >= 0)
+    concern_format_duration(agent->alarm.work.expected_ms, meant);
+    if (settings_watches_only(agent->settings) && jail_ms >= 0 && jail_ms < INT64_MAX &&
+        agent->core.own.status != COORD_JAILED)
         snprintf(jail, sizeof jail, ", and the chain jails the validator in %s",
                  concern_format_duration(jail_ms, left));
     if (coord_in_maintenance(m)) {
@@ -221,6 +219,8 @@ static void report_overdue_turn(const struct agent *agent, struct concerns *all,
 static bool report_awaited_signature(const struct agent *agent, struct concerns *all)
 {
     static const enum message_kind kinds[] = {MESSAGE_NODE, MESSAGE_AWAY};
+    if (concern_find_recent(agent, MESSAGE_SIGNING) && agent->alarm.work.is_repair)
+        return false; /* this node has answered before, too */
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         const char *about = concern_find_recent(agent, kinds[i]);
         struct concern *concern =
@@ -234,19 +234,15 @@ static bool report_awaited_signature(const struct agent *agent, struct concerns 
     return false;
 }
 
-/* On an ordinary Cosmos SDK chain, reports a node that is down for its turn for longer than
- * planned. It also reports missing signatures in a turn although runtime.signs_on says that other
- * nodes sign. */
+/* Reports missing signatures in a turn although runtime.signs_on says that other nodes sign. */
 static void check_turn_downtime(const struct agent *agent, struct concerns *all)
 {
-    int64_t away_ms = status_get_turn_downtime_ms(agent);
-    if (away_ms > 0 && settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON) &&
-        agent_is_ready(agent) && !view_live(agent_view(agent), agent->core.self))
+    if (is_paused_for_turn(agent) && !guard_signs_elsewhere(agent) &&
+        settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON) && agent_is_ready(agent) &&
+        !view_live(agent_view(agent), agent->core.self))
         concern_add(all, MESSAGE_SIGNING, MESSAGE_ERROR, "", 0,
                     "runtime.signs_on says that others sign while this node is down, but blocks "
                     "lack the signature: correct it, so that the next restart waits for its turn");
-    if (planned_measure_work_ms(agent, away_ms) > planned_get_turn_ms(agent))
-        report_overdue_turn(agent, all, away_ms);
 }
 
 bool concerns_lack_funds_for_return(const struct agent *agent, struct advice *advice)
@@ -261,8 +257,10 @@ bool concerns_lack_funds_for_return(const struct agent *agent, struct advice *ad
 static void check_maintenance_without_pause(const struct agent *agent, struct concerns *all)
 {
     const struct coord_memory *m = &agent->core.memory;
-    if (coord_in_maintenance(m) && (m->pause.n == 0 || coord_was_unpaused(m)) &&
-        agent_is_ready(agent) && agent_in_set(agent) && agent_silent_ms(agent, HALTED_MS) == 0 &&
+    struct instant since;
+    bool is_back_unsigned = coord_was_unpaused(m) && status_signs_nothing(agent, 0, &since);
+    if (coord_in_maintenance(m) && (m->pause.n == 0 || is_back_unsigned) && agent_is_ready(agent) &&
+        agent_in_set(agent) && agent_silent_ms(agent, HALTED_MS) == 0 &&
         !view_live(agent_view(agent), agent->core.self) && !guard_signs_elsewhere(agent))
         concern_set_remedy(
             agent,
@@ -316,7 +314,7 @@ static void check_turn_progress(const struct agent *agent, struct concerns *all)
     else if (turn && is_turn_overdue(agent) && has_just_rejoined(agent))
         (void)report_awaited_signature(agent, all);
     else if (turn && is_turn_overdue(agent) && !is_step_being_retried(agent))
-        report_overdue_turn(agent, all, measure_time_out_of_set(agent));
+        report_overdue_turn(agent, all);
 }
 
 /* Explains why the validator is out of the set. A node that has halted for an upgrade cannot
@@ -334,6 +332,15 @@ static struct advice explain_out_of_set(const struct agent *agent)
             "its node has halted for upgrade %.60s, and the others continue without it: `stagger "
             "upgrade go` installs it",
             missed);
+    } else if (agent->core.own.status == COORD_JAILED) { /* whatever else holds the turn up */
+        why = advise_on_core_reason(agent, REASON_JAILED);
+        if (agent_is_in_maintenance(agent) && settings_watches_only(agent->settings) &&
+            !guard_signs_elsewhere(agent) && shell_has_command(&why.remedy))
+            why.remedy = SHELL_LINE("stagger", "unpause");
+    } else if (agent->core.own.status == COORD_INACTIVE && agent_is_in_maintenance(agent)) {
+        why = (struct advice){.text = "the chain has made it inactive for its missed blocks: "
+                                      "`stagger unpause` ends the maintenance, and activates it",
+                              .remedy = SHELL_LINE("stagger", "unpause")};
     } else if (status.why.code) {
         snprintf(why.text, sizeof why.text, "%s", status.why.sentence);
     } else {
@@ -383,6 +390,21 @@ static enum message_level rate_absence_from_set(const struct agent *agent)
     return out_ms > 0 && out_ms < OUTRANKED_NEWS_MS ? MESSAGE_WARNING : MESSAGE_INFO;
 }
 
+/* Names the case of a validator that is out of the set. Each penalty is one of its own, so that the
+ * alert about the outage before it does not cover it. */
+static const char *name_penalty(const struct agent *agent)
+{
+    const struct chain_patience *patience = &agent_facts(agent)->patience;
+    if (patience->own.for_good)
+        return "tombstoned";
+    if (patience->who.jailed || agent->core.own.status == COORD_JAILED)
+        return "jailed";
+    if (agent->core.own.status == COORD_INACTIVE)
+        return "inactive";
+    const char *standing = concern_find_recent(agent, MESSAGE_AWAY); /* as just after an unjail */
+    return standing ? standing : "";
+}
+
 /* Reports a validator that is out of the set and cannot pay for its return, or is kept out by the
  * chain (jailed, inactive, too little stake), or is out without a turn. It also checks the progress
  * of a turn, unless the chain keeps the validator out. */
@@ -402,14 +424,15 @@ static void check_set_membership(const struct agent *agent, struct concerns *all
     }
     if (outside) {
         concern_set_remedy(agent,
-                           concern_add(all, MESSAGE_AWAY, rate_absence_from_set(agent), "", 0, "%s",
-                                       agent->log.waiting_for),
+                           concern_add(all, MESSAGE_AWAY, rate_absence_from_set(agent),
+                                       name_penalty(agent), 0, "%s", agent->log.waiting_for),
                            advise_outside_set(agent).remedy);
         return;
     }
     /* in a turn as well: whatever the node was to become, the chain has had enough */
-    bool inactive = ready && !agent_in_set(agent) && agent->core.own.known &&
-                    agent->core.own.status == COORD_INACTIVE;
+    bool inactive =
+        ready && !agent_in_set(agent) && agent->core.own.known &&
+        (agent->core.own.status == COORD_INACTIVE || agent->core.own.status == COORD_JAILED);
     bool is_excluded =
         inactive || (ready && settings_watches_only(agent->settings) && !agent_in_set(agent));
     if (!is_excluded)
@@ -427,8 +450,9 @@ static void check_set_membership(const struct agent *agent, struct concerns *all
     }
     why = explain_out_of_set(agent);
     concern_set_remedy(agent,
-                       concern_add(all, MESSAGE_AWAY, rate_absence_from_set(agent), "",
-                                   get_out_since_ms(agent), "it is not in the set: %s", why.text),
+                       concern_add(all, MESSAGE_AWAY, rate_absence_from_set(agent),
+                                   name_penalty(agent), get_out_since_ms(agent),
+                                   "it is not in the set: %s", why.text),
                        why.remedy);
 }
 
@@ -516,7 +540,8 @@ static void check_missed_blocks(const struct agent *agent, struct concerns *all)
  * explains that. */
 static void check_signatures(const struct agent *agent, struct concerns *all)
 {
-    bool excused = is_turn_in_progress(agent) || agent->follow.halted || *agent->node.missed;
+    bool excused = is_turn_in_progress(agent) || agent->follow.halted || *agent->node.missed ||
+                   planned_returns_from_spare(agent);
     if (!agent_is_ready(agent) || excused || !agent_in_set(agent) || concern_has_node_error(all) ||
         agent_silent_ms(agent, HALTED_MS) > 0)
         return;
@@ -552,9 +577,9 @@ static bool has_critical_concern(const struct concerns *all)
  * or a maintenance. */
 static void check_jail_distance(const struct agent *agent, struct concerns *all)
 {
-    const struct query_slashing *limit = &agent_facts(agent)->patience.limit;
+    int64_t limit_ms = status_find_jail_distance(agent).limit_ms;
     char left[INPUT_DURATION_MAX];
-    if (limit->window == 0 || !agent_is_ready(agent) || !agent_in_set(agent) ||
+    if (limit_ms == 0 || !settings_watches_only(agent->settings) || status_does_spare_sign(agent) ||
         has_critical_concern(all) || guard_judge_chain(agent) == VERDICT_CHAIN_HALTED)
         return;
     /* The view lacks the missed blocks if the absent node is its only source. */
@@ -562,8 +587,8 @@ static void check_jail_distance(const struct agent *agent, struct concerns *all)
                        agent->core.memory.state == COORD_SYNCING) &&
                       !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
     int64_t jail_ms = status_get_time_to_jail_ms(agent);
-    if ((!is_stopped && count_missed_blocks(agent, HEIGHT_NONE).lately == 0) ||
-        jail_ms > (int64_t)(limit->window - limit->must) * agent_pace_ms(agent) / NEAR_JAIL)
+    bool misses = agent_is_ready(agent) && count_missed_blocks(agent, HEIGHT_NONE).lately > 0;
+    if ((!is_stopped && !misses) || jail_ms > limit_ms / NEAR_JAIL)
         return;
     const struct advice next =
         agent_is_in_maintenance(agent)

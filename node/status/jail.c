@@ -3,27 +3,68 @@
 #include <string.h>
 
 #include "node/feed/turns.h"
+#include "node/guard/guard.h"
 #include "node/state/role.h"
 #include "node/status/status.h"
 
-int64_t status_get_turn_downtime_ms(const struct agent *agent)
+#define BLOCKS_MAX INT32_MAX /* a longer limit is as good as none */
+
+/* How many missed blocks the chain forgives. */
+struct forgiveness {
+    bool is_known;
+    uint64_t limit; /* 0: any number */
+    int64_t left;   /* of those, */
+    uint64_t after; /* after this block; 0: after the latest */
+};
+
+/* A Cosmos SDK chain counts within a window. KIRA counts in a row, and deactivates. */
+static struct forgiveness count_forgiven_blocks(const struct agent *agent)
 {
-    const struct coord_memory *m = &agent->core.memory;
-    bool away = agent->turn.started && m->pause.n > 0 && m->state >= COORD_OFFLINE &&
-                m->state <= COORD_SETTLING;
-    if (!away || agent->core.head.n < m->pause.n)
-        return 0;
-    return (int64_t)(agent->core.head.n - m->pause.n) * agent_pace_ms(agent) +
-           instant_since(agent_chain_time(agent), agent->core.head_time);
+    const struct chain_facts *facts = agent_facts(agent);
+    const struct query_slashing *slashing = &facts->patience.limit;
+    uint64_t signed_at = agent->alarm.evidence.height, told_at = (uint64_t)facts->self_at.height;
+    uint64_t in_a_row = facts->properties.max_mischance + facts->properties.mischance_confidence;
+    if (agent_is_follower(agent) || (agent_is_ready(agent) && !agent_in_set(agent)))
+        return (struct forgiveness){.is_known = true};
+    if (!settings_watches_only(agent->settings))
+        return (struct forgiveness){facts->properties_at.known, in_a_row, (int64_t)in_a_row,
+                                    signed_at};
+    return (struct forgiveness){facts->patience.known, slashing->window - slashing->must,
+                                agent_misses_left(agent),
+                                told_at > signed_at ? told_at : signed_at};
+}
+
+static bool is_without_limit(struct forgiveness blocks)
+{
+    return blocks.is_known && (blocks.limit == 0 || blocks.limit > BLOCKS_MAX);
+}
+
+/* Blocks that were seen are counted. Those since then are estimated by the clock, unless the chain
+ * is known to have halted. */
+struct jail_distance status_find_jail_distance(const struct agent *agent)
+{
+    const struct agent_alarm *alarm = &agent->alarm;
+    const struct forgiveness blocks = count_forgiven_blocks(agent);
+    if (is_without_limit(blocks))
+        return (struct jail_distance){.limit_ms = 0};
+    int64_t missed = blocks.after > 0 ? (int64_t)(alarm->latest.height - blocks.after) : 0;
+    if (!blocks.is_known || alarm->pace_ms == 0 || alarm->pace_ms > BLOCKS_MAX ||
+        alarm->latest.height == 0 || missed > BLOCKS_MAX || missed < -BLOCKS_MAX)
+        return alarm->jail;
+    bool has_halted = guard_judge_chain(agent) == VERDICT_CHAIN_HALTED;
+    return (struct jail_distance){.limit_ms = (int64_t)blocks.limit * alarm->pace_ms,
+                                  .left_ms = (blocks.left - missed) * alarm->pace_ms,
+                                  .counted_ms = has_halted ? zclock_mono() : alarm->latest.made_ms,
+                                  .is_shrinking = alarm->is_silent || agent_is_away(agent)};
 }
 
 int64_t status_get_time_to_jail_ms(const struct agent *agent)
 {
-    int64_t left_ms = agent_tolerated_downtime_ms(agent);
-    int64_t since_ms = zclock_mono() - agent_facts(agent)->self_at.read_ms;
-    if (left_ms == INT64_MAX)
-        return left_ms;
-    return left_ms > since_ms ? left_ms - since_ms : 0;
+    const struct jail_distance jail = status_find_jail_distance(agent);
+    if (jail.limit_ms == 0)
+        return is_without_limit(count_forgiven_blocks(agent)) ? INT64_MAX : -1;
+    int64_t left_ms = jail.left_ms - (zclock_mono() - jail.counted_ms);
+    return left_ms > 0 ? left_ms : 0;
 }
 
 /* Returns the name of the chain's command-line program, for advice. */

@@ -3,43 +3,150 @@
 
 #include "node/feed/turns.h"
 #include "node/guard/guard.h"
+#include "node/status/alarm.h"
+#include "node/status/concern.h"
+#include "node/status/status.h"
 
 #define AROUND_BLOCKS 12 /* that a turn takes in addition to its work */
 #define AROUND_MS 5000
+#define BUSY_PACE_MS 6000 /* of the blocks that transactions cause on a chain that idles */
 
 /* --- its time --- */
 
-int64_t planned_get_turn_ms(const struct agent *agent)
+/* Returns the time that leaving and returning take. On a chain that idles, only a node that is
+ * back can have to wait for empty blocks. */
+static int64_t compute_around_ms(const struct agent *agent)
 {
-    const struct coord_memory *memory = agent_find_turn_memory(agent);
-    int64_t expected_ms = memory ? memory->expected_ms : 0;
-    if (expected_ms <= 0)
-        expected_ms = settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
-    return expected_ms + AROUND_BLOCKS * agent_pace_ms(agent) + AROUND_MS;
+    int64_t pace_ms = agent_pace_ms(agent);
+    bool is_back = agent->alarm.work.task == WORK_RETURN && status_node_answers(agent);
+    if (agent_is_follower(agent))
+        return WORK_START_MS;
+    if (pace_ms > BUSY_PACE_MS && !is_back && agent_may_idle(agent))
+        pace_ms = BUSY_PACE_MS;
+    return AROUND_BLOCKS * pace_ms + AROUND_MS;
 }
 
-int64_t planned_measure_work_ms(const struct agent *agent, int64_t turn_ms)
+int64_t planned_measure_work_ms(const struct agent *agent)
 {
-    /* A request that only waits for the next turn, or repeats a pause, gains no time. */
-    const struct coord_memory *memory = &agent->core.memory;
-    int64_t began_ms = agent->alarm.turn.since_ms, asked_ms = agent->turn.obeyed_ms;
-    bool has_begun = memory->errand == ERRAND_NONE ||
-                     (memory->errand == ERRAND_REBOOT && memory->state == COORD_OFFLINE);
-    if (began_ms == 0 || asked_ms == 0 || asked_ms <= began_ms || !has_begun)
-        return turn_ms;
-    int64_t work_ms = zclock_mono() - asked_ms;
-    return work_ms < turn_ms ? work_ms : turn_ms;
+    return zclock_mono() - agent->alarm.work.began_ms;
 }
 
 bool planned_is_on_time(const struct agent *agent)
 {
-    /* The last alarm notes a turn's start, and keeps it over restarts of the agent. */
+    return work_is_on_time(&agent->alarm.work, zclock_mono(), compute_around_ms(agent));
+}
+
+bool planned_is_overdue(const struct agent *agent)
+{
+    return work_is_overdue(&agent->alarm.work, zclock_mono(), compute_around_ms(agent));
+}
+
+bool planned_returns_from_spare(const struct agent *agent)
+{
+    return work_returns_from_spare(&agent->alarm.work) && planned_is_on_time(agent);
+}
+
+/* --- its facts --- */
+
+static enum work_task classify_task(const struct coord_memory *memory)
+{
+    if (coord_between_turns(memory->state))
+        return WORK_NONE;
+    if (memory->state < COORD_OFFLINE)
+        return WORK_LEAVING;
+    if (coord_in_maintenance(memory))
+        return WORK_MAINTENANCE;
+    if (memory->step == STEP_RESTORE)
+        return WORK_ROLLBACK;
+    return memory->state == COORD_OFFLINE && memory->errand == ERRAND_REBOOT ? WORK_PATCH
+                                                                             : WORK_RETURN;
+}
+
+/* Returns whether the node answers or signs, and has shown no failure since. */
+static bool is_node_up(const struct agent *agent)
+{
+    enum failure_kind failure = agent->guard.cause.line.kind;
+    bool has_exited = agent->runtime && runtime_has_exited(agent->runtime);
+    bool has_failed = failure != FAILURE_NONE && !agent->follow.halted;
+    return (status_node_answers(agent) || status_signs_without_rpc(agent)) && !has_exited &&
+           !has_failed && !guard_is_signer_away(agent);
+}
+
+/* Returns whether the node's silence is its own. That of a turn says nothing about the node. */
+static bool is_silent_without_excuse(const struct agent_alarm *alarm)
+{
+    return alarm->is_silent && (!alarm_is_excuse(alarm->answer) || alarm->answer == ALARM_TURN);
+}
+
+/* Returns whether a spare signs. After an `unpause`, only a later signature shows that. */
+static bool does_spare_sign(const struct agent *agent)
+{
+    if (work_returns_from_spare(&agent->alarm.work))
+        return status_measure_spare_silence_ms(agent) < planned_measure_work_ms(agent);
+    return status_does_spare_sign(agent);
+}
+
+static struct work_facts gather_facts(const struct agent *agent, const struct coord_memory *memory)
+{
+    const struct agent_alarm *alarm = &agent->alarm;
+    int64_t began_ms = alarm->work.began_ms, evidence_ms = alarm_measure_evidence_ms(agent);
+    bool is_up = is_node_up(agent), has_evidence = evidence_ms < zclock_mono() - began_ms;
+    struct instant since;
+    return (struct work_facts){
+        .now_ms = zclock_mono(),
+        .task = classify_task(memory),
+        .expected_ms = memory->expected_ms > 0
+                           ? memory->expected_ms
+                           : settings_ms(agent->settings, SETTING_AGENT_EXPECTED),
+        .around_ms = compute_around_ms(agent),
+        .does_node_work = is_up && !is_silent_without_excuse(alarm),
+        .is_in_sync = is_up && !memory->failed && !agent->guard.progress.catches_up &&
+                      !status_signs_nothing(agent, 0, &since),
+        .has_outage = concerns_have_outage(agent),
+        .is_stop_ahead = memory->step == STEP_STOP && is_up && has_evidence,
+        .has_returned = is_up && has_evidence && evidence_ms < status_measure_start_ms(agent) &&
+                        !alarm->is_silent,
+        .is_restarting = owner_is_restarting(&agent->owner),
+        .does_spare_sign = does_spare_sign(agent)};
+}
+
+/* Continues the previous agent's work. If that has left no record of its turn, as an earlier
+ * release does, only a standing outage shows that the turn is a repair. */
+static void resume_work(struct agent *agent, const struct coord_memory *memory)
+{
+    struct work *work = &agent->alarm.work;
+    alarm_load_file(agent);
+    const struct work_facts facts = gather_facts(agent, memory);
+    if (work->task <= WORK_LEAVING && facts.task > work->task)
+        *work = (struct work){.task = facts.task,
+                              .is_repair = work->is_repair || facts.has_outage,
+                              .began_ms = facts.now_ms - alarm_measure_turn_ms(agent),
+                              .expected_ms = facts.expected_ms};
+}
+
+/* Returns the state of turns, which is idle if there is none yet. */
+static const struct coord_memory *get_turn_memory(const struct agent *agent)
+{
     const struct coord_memory *memory = agent_find_turn_memory(agent);
-    int64_t began_ms = agent->alarm.turn.since_ms;
-    if (!memory || coord_between_turns(memory->state) || agent->alarm.started_ms == 0)
-        return false;
-    int64_t turn_ms = began_ms == 0 ? 0 : zclock_mono() - began_ms;
-    return planned_measure_work_ms(agent, turn_ms) <= planned_get_turn_ms(agent);
+    return memory ? memory : &agent->core.memory;
+}
+
+void planned_follow_turn(struct agent *agent)
+{
+    if (!agent->alarm.file.is_loaded)
+        resume_work(agent, get_turn_memory(agent));
+    const struct work_facts facts = gather_facts(agent, get_turn_memory(agent));
+    work_advance(&agent->alarm.work, &facts);
+}
+
+void planned_take_command(struct agent *agent, bool releases_key)
+{
+    planned_follow_turn(agent);
+    const struct work_facts facts = gather_facts(agent, get_turn_memory(agent));
+    if (releases_key)
+        work_begin_return_from_spare(&agent->alarm.work, &facts);
+    else
+        work_take_command(&agent->alarm.work, &facts);
 }
 
 /* --- an absent node --- */
@@ -49,7 +156,7 @@ bool planned_is_on_time(const struct agent *agent)
 static bool has_work_failed(const struct agent *agent, const struct coord_memory *memory)
 {
     bool was_started = agent->node.step == STEP_NONE && agent->queries.node_started_ms != 0 &&
-                       agent->queries.node_started_ms >= agent->alarm.turn.since_ms;
+                       agent->queries.node_started_ms >= agent->alarm.work.began_ms;
     return memory->attempts > 0 ||
            (was_started && (*agent->node.trouble || guard_is_crashing(agent)));
 }
@@ -59,7 +166,7 @@ static bool has_work_failed(const struct agent *agent, const struct coord_memory
 static bool might_be_jailed_unseen(const struct agent *agent, const struct coord_memory *memory)
 {
     return memory->forced && settings_watches_only(agent->settings) && !agent_is_follower(agent) &&
-           (!agent_is_ready(agent) || agent_misses_left(agent) < 0);
+           status_get_time_to_jail_ms(agent) < 0;
 }
 
 /* Returns whether a sentry's previous version is being restored or started after a failed trial,
@@ -69,7 +176,8 @@ static bool is_sentry_returning(const struct agent *agent, const struct coord_me
     bool is_starting = agent->queries.node_started_ms != 0 &&
                        agent->alarm.evidence.made_ms < agent->queries.node_started_ms;
     return agent_is_follower(agent) && memory->failed && coord_between_turns(memory->state) &&
-           agent->alarm.answer != ALARM_RINGS && (memory->step == STEP_RESTORE || is_starting);
+           !agent->alarm.work.is_repair && agent->alarm.answer != ALARM_RINGS &&
+           (memory->step == STEP_RESTORE || is_starting);
 }
 
 bool planned_explains_absence(const struct agent *agent)
@@ -77,7 +185,8 @@ bool planned_explains_absence(const struct agent *agent)
     const struct coord_memory *memory = agent_find_turn_memory(agent);
     if (!memory || has_work_failed(agent, memory) || might_be_jailed_unseen(agent, memory))
         return false;
-    bool is_absent = memory->state == COORD_OFFLINE || memory->state == COORD_SYNCING;
+    bool is_absent = memory->state == COORD_OFFLINE || memory->state == COORD_SYNCING ||
+                     work_returns_from_spare(&agent->alarm.work);
     return (is_absent && planned_is_on_time(agent)) || is_sentry_returning(agent, memory);
 }
 

@@ -1,4 +1,5 @@
-/* Says what planned work explains. That is a turn: a patch, a rollback, a restart or a maintenance.
+/* Gathers the facts for coord/work.h, and says what planned work explains. That is a turn on a node
+ * that has worked until then: a patch, a rollback, a restart or a maintenance.
  *
  *     stop ---- install ---- start ---- in sync ---- first signature
  *     |<------ the node is absent --------->|               |
@@ -9,22 +10,32 @@
  *   P1 an absent node does not answer, is behind, and shows no new blocks. That is explained until
  *      it is in sync, a step fails, the node exits, or the expected time is over.
  *   P2 the blocks up to the first signature after a turn say nothing about the node that runs now.
- *   P3 nothing else is explained: not the approach of jail, a second signer, a failure in the node's
- *      log, a failed turn, or a halt that strangers confirm. */
+ *   P3 nothing else is explained: not an earlier outage, jail or its approach, a silent spare, a
+ *      failure in the node's log, a failed turn, or a halt that strangers confirm. */
 #ifndef STAGGER_NODE_STATUS_PLANNED_H
 #define STAGGER_NODE_STATUS_PLANNED_H
 
 #include "node/state/state.h"
 
-/* Returns the expected time of the work, plus that for leaving the set and returning. */
-int64_t planned_get_turn_ms(const struct agent *agent);
+/* Brings agent->alarm.work up to date. Call it each second, and between a step of the core and its
+ * effects, while the node is still as the turn has found it. */
+void planned_follow_turn(struct agent *agent);
 
-/* Returns how long the present work has lasted, in a turn that has lasted `turn_ms`. That is less if
- * a later request has taken the turn over, as a patch does that ends a maintenance. */
-int64_t planned_measure_work_ms(const struct agent *agent, int64_t turn_ms);
+/* Takes note of an operator's command, before it is carried out. `releases_key` means an `unpause`
+ * after the key has signed elsewhere. The remembered concerns have to be current. */
+void planned_take_command(struct agent *agent, bool releases_key);
 
-/* Returns whether a turn is in progress, and within its expected time. */
+/* Returns how long the present work has lasted. */
+int64_t planned_measure_work_ms(const struct agent *agent);
+
+/* Returns whether planned work is in progress, and within its time. */
 bool planned_is_on_time(const struct agent *agent);
+
+/* Returns whether planned work or a repair has lasted longer than it is meant to. */
+bool planned_is_overdue(const struct agent *agent);
+
+/* Returns whether the operator is taking the key back from a spare, and is on time. */
+bool planned_returns_from_spare(const struct agent *agent);
 
 /* Returns whether the node is expected not to answer, to be behind, or to show no new blocks (P1). */
 bool planned_explains_absence(const struct agent *agent);

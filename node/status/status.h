@@ -113,6 +113,14 @@ bool status_signs_without_rpc(const struct agent *agent);
 /* Returns whether one of the latest blocks has a signature that this node has made since its start,
  * and the node is not known to have exited. With runtime.signs_on, no signature shows that. */
 bool status_has_node_just_signed(const struct agent *agent);
+/* Returns how long the node has not answered although it should run, or 0. */
+int64_t status_measure_unanswered_ms(const struct agent *agent);
+/* Returns how long ago the agent has started the node, or INT64_MAX. */
+int64_t status_measure_start_ms(const struct agent *agent);
+/* Returns whether the node was started within the last minute, and has neither answered nor exited. */
+bool status_is_node_starting(const struct agent *agent);
+/* Says that the node is starting, and where to watch that. */
+struct advice advise_on_starting_node(const struct agent *agent);
 /* Updates since when the node has not answered; call it each second. */
 void status_track_node_downtime(struct agent *agent);
 /* Returns whether the node's RPC has answered the latest request. */
@@ -160,10 +168,10 @@ bool status_is_version_young(const struct agent *agent);
 
 /* --- jail.c: jail, and a validator outside of the set, on a chain without a pause --- */
 
-/* Returns how long the node has been down for a turn, or 0 if it is not. */
-int64_t status_get_turn_downtime_ms(const struct agent *agent);
-/* Returns the time until the chain jails the validator if it signs nothing: INT64_MAX for never,
- * 0 if that is not known. */
+/* Returns the distance to jail by the chain's limit and measured pace, or else as last seen. */
+struct jail_distance status_find_jail_distance(const struct agent *agent);
+/* Returns the time until the chain jails or deactivates the validator if it signs nothing:
+ * INT64_MAX for never, and -1 if no agent on this host has seen the limit and the pace. */
 int64_t status_get_time_to_jail_ms(const struct agent *agent);
 
 /* Returns the advice for a jailed validator: the unjail command, which needs the operator's key and
@@ -188,10 +196,16 @@ bool status_is_maintenance_inherited(const struct agent *agent);
 /* Returns when the turn or maintenance in progress began, by this host's clock. */
 struct instant status_get_turn_start(const struct agent *agent);
 
-/* --- concern_key.c: both need guard_awaits_key_release() --- */
+/* --- concern_key.c --- */
+
+/* Returns how old the latest signature of a different host is, or INT64_MAX if the key is not
+ * known to sign elsewhere. */
+int64_t status_measure_spare_silence_ms(const struct agent *agent);
+/* Returns whether a different host has signed with the key, and has not fallen silent. */
+bool status_does_spare_sign(const struct agent *agent);
 
 /* Explains that the node's key signs elsewhere, and what the operator can do after this answer of
- * key_judge_release(). */
+ * key_judge_release(). It needs guard_awaits_key_release(). */
 struct advice status_explain_key(const struct agent *agent, enum key_release release);
 /* Does the same for the answer that `stagger unpause` would get now. */
 struct advice status_advise_on_key(const struct agent *agent);

@@ -26,6 +26,8 @@ const char *at_height_explain_verdict(const struct agent *agent, enum verdict ve
     const struct failure_line *line = &agent->guard.cause.line;
     if (agent->node.halted || guard_is_signer_away(agent))
         return NULL;
+    if (agent->alarm.is_migrating && agent->guard.cause.exits > 0)
+        return NULL; /* its migration has begun again */
     if (at_height->facts.node == HEIGHT_NODE_ENDS &&
         (*agent->node.trouble || !at_height->is_supervised))
         return agent->node.trouble;

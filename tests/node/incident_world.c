@@ -12,6 +12,8 @@
 #include <cmocka.h>
 
 #include "node/agent/internal.h"
+#include "node/status/alarm.h"
+#include "node/status/planned.h"
 #include "node/status/concern.h"
 #include "node/agent/desk.h"
 #include "node/agent/page.h"
@@ -407,9 +409,11 @@ static void update_node_comparison(void)
 static void run_agent_tick(void)
 {
     struct agent *agent = night.agent;
+    agent->core = night.chain.core;
+    planned_follow_turn(agent); /* before the step's effects are seen */
+    alarm_save_file(agent);
     update_own_node();
     update_node_comparison();
-    agent->core = night.chain.core;
     agent->owner.life.stage = agent->core.memory.trial ? LIFE_ON_TRIAL : LIFE_PROVEN;
     upgrade_update_halted(agent);
     guard_poll_progress(agent);

@@ -110,7 +110,8 @@ static void a_maintenance_keeps_its_deadline_with_a_new_agent(void **state)
     poll_after(0);
     night.agent->core.memory.state = COORD_OFFLINE;
     poll_after(0);
-    assert_answer("turn");
+    assert_answer("overdue"); /* a new turn repairs this node, and is left to finish */
+    assert_int_equal(night.agent->alarm.answer_for_restart, ALARM_TURN);
 }
 
 static void show_sentry_in_state_sync(void)

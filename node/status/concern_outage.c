@@ -1,0 +1,116 @@
+/* Treats the concerns about one outage as a whole. Work on a dead node changes its symptoms: a node
+ * that has crashed is now stopped, then starting, then behind. The outage keeps its level through
+ * all of them, and is notified once (C6 and C7 in concern.h). */
+#include <string.h>
+
+#include "node/guard/guard.h"
+#include "node/status/alarm.h"
+#include "node/status/concern.h"
+#include "node/status/planned.h"
+#include "node/status/status.h"
+
+#define DOWN_MS 15000        /* without an answer, after which a node counts as down */
+#define EXITS_MS 900000      /* ALARM_EXITS_KEPT exits within this time are too many */
+#define FRESH_EXIT_MS 120000 /* after a longer run, they are only a warning */
+
+/* Reports a node that has not worked when its repair began, if nothing had been reported by then. */
+static void report_node_in_repair(const struct agent *agent, struct concerns *all)
+{
+    const struct advice next =
+        agent_is_in_maintenance(agent)
+            ? remedy_advise(SHELL_LINE("stagger", "unpause"), " ends the maintenance")
+            : remedy_advise_log(agent->settings);
+    struct concern *concern = concern_raise(
+        all, concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", 0,
+                         "its node was not working when the work on it began: %s", next.text));
+    if (concern_set_remedy(agent, concern, next.remedy))
+        concern->settle_ms = CONCERN_DOWN_SETTLE_MS;
+}
+
+/* Reports a node that keeps dying. It might return too quickly for any other concern. */
+static void check_repeated_exits(const struct agent *agent, struct concerns *all)
+{
+    const int64_t *exits_ms = agent->alarm.exits.at_ms, first_ms = exits_ms[ALARM_EXITS_KEPT - 1];
+    const char *why = agent->guard.cause.last_exit;
+    char span[INPUT_DURATION_MAX];
+    if (first_ms == 0 || zclock_mono() - first_ms >= EXITS_MS)
+        return;
+    const struct advice log = remedy_advise_log(agent->settings);
+    bool is_fresh = zclock_mono() - exits_ms[0] < FRESH_EXIT_MS;
+    struct concern *concern = concern_add(
+        all, MESSAGE_NODE, is_fresh ? MESSAGE_ERROR : MESSAGE_WARNING, "exits", 0,
+        "its node goes down again and again: %d times within %s%s%.250s; check whether the host "
+        "runs out of memory, or something stops the node; %s",
+        ALARM_EXITS_KEPT, concern_format_duration(exits_ms[0] - first_ms, span), *why ? "; " : "",
+        why, log.text);
+    if (concern_set_remedy(agent, concern, log.remedy))
+        concern->is_same_outage = true;
+}
+
+static struct concern *find_outage(struct concerns *all)
+{
+    for (uint32_t i = 0; i < all->count; i++)
+        if (concern_is_outage(all->list[i].kind, all->list[i].about, all->list[i].level))
+            return &all->list[i];
+    return NULL;
+}
+
+/* Returns whether the node is on its way back: it starts, loads its data or catches up. */
+static bool is_node_mending(const struct agent *agent)
+{
+    if (guard_is_crashing(agent) || agent->guard.cause.line.kind != FAILURE_NONE ||
+        guard_is_signer_away(agent) || guard_awaits_key_release(agent))
+        return false;
+    if (!status_node_answers(agent))
+        return status_is_node_starting(agent) || agent->alarm.is_loading;
+    int64_t start_ms = status_measure_start_ms(agent);
+    bool catches_up = guard_is_node_rising(agent) &&
+                      (agent->guard.progress.catches_up || guard_is_far_behind(agent));
+    return start_ms < alarm_measure_evidence_ms(agent) && (start_ms < WORK_START_MS || catches_up);
+}
+
+/* Keeps an outage in the list although a repair has removed its symptom. An upgrade's step and its
+ * migration are watched by the last alarm, which takes their progress as evidence. */
+static void keep_outage_in_repair(const struct agent *agent, struct concerns *all)
+{
+    const struct agent_alarm *alarm = &agent->alarm;
+    if (!alarm->work.is_repair || agent->life.suspended || alarm->answer == ALARM_MIGRATION ||
+        alarm->answer == ALARM_UPGRADE_STEP || guard_signs_elsewhere(agent))
+        return;
+    if (!find_outage(all))
+        concerns_add_standing_outage(agent, all);
+    if (!find_outage(all) && alarm->work.task != WORK_NONE && !status_node_answers(agent) &&
+        (alarm->is_silent || planned_measure_work_ms(agent) >= DOWN_MS))
+        report_node_in_repair(agent, all);
+}
+
+void concerns_check_outage(const struct agent *agent, struct concerns *all)
+{
+    keep_outage_in_repair(agent, all);
+    concerns_check_alarm(agent, all);
+    concerns_add_from_before_restart(agent, all);
+    check_repeated_exits(agent, all);
+}
+
+void concerns_join_outage(const struct agent *agent, struct concerns *all)
+{
+    const struct work *work = &agent->alarm.work;
+    struct concern *first = find_outage(all);
+    bool is_mending = first && is_node_mending(agent), rings = agent->alarm.answer == ALARM_RINGS;
+    for (uint32_t i = 0; i < all->count; i++) {
+        struct concern *concern = &all->list[i];
+        concern->is_outage = concern_is_outage(concern->kind, concern->about, concern->level);
+        concern->is_same_outage |=
+            (concern->is_outage && (work->is_repair || is_mending || concern->is_earlier)) ||
+            (concern->kind == MESSAGE_FAILED && work->is_repair);
+        if (concern->is_outage && is_mending && !rings && concern->whose == CONCERN_VALIDATOR)
+            concern->settle_ms = WORK_START_MS;
+    }
+    if (!first || !(work->is_repair || is_mending))
+        return;
+    all->known &= ~(1u << MESSAGE_NODE); /* its alert stands for the whole outage */
+    size_t used = strlen(first->text);
+    if (work->is_repair && (work->task != WORK_NONE || owner_is_restarting(&agent->owner) ||
+                            status_is_node_starting(agent)))
+        text_fit(first->text + used, sizeof first->text - used, "; a repair is in progress");
+}
