@@ -6,9 +6,21 @@
 #include "node/agent/internal.h"
 #include "node/base/json_value.h"
 #include "node/base/stderr.h"
+#include "node/guard/guard.h"
 #include "node/notify/delivery.h"
 #include "node/notify/queue.h"
 #include "node/settings/snapshot.h"
+#include "node/status/concern.h"
+
+/* Returns whether the node is a validator's, and the chain had stopped when it was last seen. A halt
+ * for an upgrade does not count; its concern is about the upgrade's name. */
+static bool is_signer_in_halt(const struct agent *agent)
+{
+    const char *about = concern_find_recent(agent, MESSAGE_HALTED);
+    enum verdict_chain chain = guard_judge_chain(agent);
+    return !agent_is_follower(agent) && !agent->follow.halted &&
+           (chain == VERDICT_CHAIN_HALTED || (chain != VERDICT_CHAIN_MOVES && about && !*about));
+}
 
 json_t *agent_answer_check(const struct agent *agent)
 {
@@ -19,10 +31,11 @@ json_t *agent_answer_check(const struct agent *agent)
     json_t *receivers = agent->messages
                             ? delivery_list_receivers(message_queue_get_receivers(agent->messages))
                             : json_object();
-    return json_pack("{s:b, s:o*, s:o, s:o, s:o, s:o, s:b, s:b}", "ok", 1, "settings",
+    return json_pack("{s:b, s:o*, s:o, s:o, s:o, s:o, s:b, s:b, s:b}", "ok", 1, "settings",
                      settings_make_snapshot(agent->settings), "file",
                      json_some(settings_file(agent->settings, &is_unnamed)), "folder",
                      json_some(getcwd(folder, sizeof folder)), "unit", json_some(unit), "receivers",
                      receivers, "key_watched", agent->guard.key.is_local, "plan_read",
-                     agent->chain && chain_facts(agent->chain)->plan_at.known);
+                     agent->chain && chain_facts(agent->chain)->plan_at.known, "signer_in_halt",
+                     is_signer_in_halt(agent));
 }

@@ -295,11 +295,11 @@ static void note_second_signer_risks(const struct check *check)
     if (!settings_given(settings, SETTING_CHAIN_OTHERS) &&
         !settings_given(settings, SETTING_GROUP_MEMBERS) &&
         node_options_read_double_sign_check(home) == 0)
-        note(
-            check,
-            "the agent sees only its own node, and might notice too late that the key "
-            "signs on a different host: set chain.others, a group, or "
-            "double_sign_check_height in the node's config.toml; `stagger setup --others URLS` sets the first");
+        note(check,
+             "the agent sees only its own node, and might notice too late that the key "
+             "signs on a different host: set chain.others, a group, or "
+             "double_sign_check_height in the node's config.toml, which delays each restart and "
+             "has to be 0 during an upgrade; `stagger setup --others URLS` sets the first");
 }
 
 static void check_messages(struct check *check)
@@ -556,18 +556,44 @@ static void note_ways_to_root(const struct check *check)
     }
 }
 
+/* Notes each file with a secret or a certificate that this section names and that does not exist,
+ * and returns whether there is one. Such a file belongs to the agent's user, so it is often written
+ * after `setup` has created that user. */
+static bool note_files_to_come(const struct check *check, const char *section)
+{
+    char line[FAULT_MAX];
+    bool has_some = false;
+    for (enum setting i = 0; i < SETTING_COUNT; i++) {
+        const struct setting_row *row = setting_row(i);
+        if (strcmp(row->section, section) != 0 || !given(check, i))
+            continue;
+        bool is_file = row->kind == SETTING_IS_PATH || (row->kind == SETTING_IS_SECRET &&
+                                                        settings_secret_is_path(text_of(check, i)));
+        if (!is_file || disk_allows(text_of(check, i), F_OK) || errno != ENOENT)
+            continue;
+        snprintf(line, sizeof line, NOT_CHECKED "[%s], as the file of %s.%s does not exist yet",
+                 section, section, row->key);
+        note(check, line);
+        has_some = true;
+    }
+    return has_some;
+}
+
 uint32_t settings_check_draft(const struct settings *settings, settings_check_tell *tell,
                               void *owner)
 {
     struct check check = {.settings = settings, .tell = tell, .owner = owner};
-    check_network(&check);
+    if (!note_files_to_come(&check, "chain"))
+        check_network(&check);
     if (settings_need_account(settings) && !settings_bool(settings, SETTING_GOSSIP_OFF))
         check_endpoints(&check);
-    expect(&check, web_settings_good(settings, &check.fault));
+    if (!note_files_to_come(&check, "web"))
+        expect(&check, web_settings_good(settings, &check.fault));
     check_commands_and_hooks(&check);
     expect(&check, resource_settings_good(settings, &check.fault));
     check_group(&check);
-    check_messages(&check);
+    if (!note_files_to_come(&check, "notify"))
+        check_messages(&check);
     return check.faults;
 }
 

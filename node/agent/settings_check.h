@@ -13,6 +13,8 @@
 
 #include "node/settings/settings.h"
 
+#define NOT_CHECKED "not checked: " /* begins a note about what could not be tried */
+
 /* The lines of `stagger check`. */
 enum check_topic {
     TOPIC_SETTINGS,

@@ -137,6 +137,17 @@ bool backup_facts_are_of_other_genesis(const struct backup *backup, const char *
     return signing_compare_owners(&then, &now) != OWNER_SAME;
 }
 
+bool backup_facts_are_of_chain(const char *path, const char *chain_id)
+{
+    struct signing_owner owner = {.key = ""};
+    char own[CHAIN_ID_MAX];
+    json_t *facts = load_facts(path);
+    snprintf(owner.network, sizeof owner.network, "%s", in_text(facts, "network"));
+    json_decref(facts);
+    signing_owner_get_chain_id(&owner, own);
+    return *own && strcmp(own, chain_id) == 0;
+}
+
 bool backup_facts_find_place(const char *path, struct place_outside *place)
 {
     json_t *facts = load_facts(path);

@@ -28,6 +28,9 @@ bool backup_is_in_place(const struct backup *backup, const char *path);
 /* Returns whether the backup at `path` is known to be of a different genesis from the node's. */
 bool backup_facts_are_of_other_genesis(const struct backup *backup, const char *path);
 
+/* Returns whether the backup at `path` is known to be of the chain with this id. */
+bool backup_facts_are_of_chain(const char *path, const char *chain_id);
+
 /* Sets the path in `place` to where that part of the node's state, such as db_dir, was when the
  * backup at `path` was made. Returns false if the backup has not recorded that. */
 bool backup_facts_find_place(const char *path, struct place_outside *place);

@@ -10,6 +10,7 @@
 
 #include "node/base/disk.h"
 #include "node/command/commands.h"
+#include "node/command/restore_risks.h"
 #include "node/backup/backup.h"
 #include "node/runtime/host_lock.h"
 #include "node/backup/facts.h"
@@ -250,9 +251,10 @@ static bool find_latest(const struct backup *backup, char name[BACKUP_NAME_MAX],
     return count > 0 || fault_set(fault, "there are no backups in %.250s", backup->folder);
 }
 
-static void print_restored(const struct backup *backup, const char *name,
+static void print_restored(const struct backup *backup, const struct restore_request *request,
                            const struct restore_result *result)
 {
+    const char *name = request->name;
     const struct backup_node node = describe_backup(backup, name).node;
     if (result->was_interrupted) {
         printf(
@@ -260,7 +262,10 @@ static void print_restored(const struct backup *backup, const char *name,
             name);
         return;
     }
-    if (*result->version)
+    if (request->version)
+        puts("the installed version stays: these data are of an announced height, which the "
+             "previous version must not pass; --force brings that one back too");
+    else if (*result->version)
         printf("current is %s, which ran with this data\n", result->version);
     else if (*node.version)
         print_line(stdout, "install %s, which ran with this data, unless it is installed already",
@@ -320,14 +325,16 @@ static struct rights_owner choose_copy_reader(const char *path)
 }
 
 /* Checks and restores the requested backup, which can be a copy that root has made by hand. */
-static bool restore_copy(const struct backup *backup, const struct restore_request *request,
-                         struct restore_result *result, struct fault *fault)
+static bool restore_copy(const struct settings *settings, const struct backup *backup,
+                         struct restore_request *request, struct restore_result *result,
+                         struct fault *fault)
 {
     char path[PATH_MAX];
     if (!backup_name_check(request->name, NULL) || !backup_find(backup, request->name, path, NULL))
         *path = '\0';
     RIGHTS_OF(choose_copy_reader(path));
     return (request->is_forced || check_databases(backup, request->name, fault)) &&
+           restore_judge_risks(settings, backup, path, request, fault) &&
            restore_run(backup, request, result, fault);
 }
 
@@ -349,9 +356,9 @@ static int restore(struct command_call *call)
     if (has_signed_later_round(backup.tree.home))
         request.announce_wal = warn_of_wal;
     if ((strcmp(name, LATEST) == 0 && !find_latest(&backup, name, &call->fault)) ||
-        !restore_copy(&backup, &request, &result, &call->fault))
+        !restore_copy(call->settings, &backup, &request, &result, &call->fault))
         return COMMAND_USAGE;
-    print_restored(&backup, name, &result);
+    print_restored(&backup, &request, &result);
     return COMMAND_DONE;
 }
 
@@ -399,7 +406,9 @@ static const struct command_option options[] = {
     {"settings", NULL,
      "restore config/*.toml too, except for the signer, halt-height and mempool size",
      .at = offsetof(struct wishes, settings), .only = FOR_RESTORE},
-    {"force", NULL, "restore even a backup of a different node, or one that lacks a database",
+    {"force", NULL,
+     "ask nothing, and restore even a backup of a different node, one that lacks a database, "
+     "or one from before a fork",
      .at = offsetof(struct wishes, force), .only = FOR_RESTORE},
     {0}};
 

@@ -585,8 +585,8 @@ static void check_as_agent_user(const struct setup *setup, FILE *out)
 
 static void on_draft_result(void *owner, enum check_topic topic, bool is_fault, const char *line)
 {
-    if (is_fault)
-        on_check_result(owner, topic, true, line);
+    if (is_fault || strncmp(line, NOT_CHECKED, strlen(NOT_CHECKED)) == 0)
+        on_check_result(owner, topic, is_fault, line);
 }
 
 /* Checks the settings of a dry run in this child process, and writes the faults to `out`. It has the

@@ -33,7 +33,8 @@ struct column {
 struct table {
     struct column agents;
     uint32_t column_count;
-    bool is_for_nodes[COLUMNS_MAX]; /* its title says that its addresses are not of agents */
+    bool is_for_nodes[COLUMNS_MAX];  /* its title says that its addresses are not of agents */
+    bool is_for_spares[COLUMNS_MAX]; /* its title names a further host of the same row */
 };
 
 /* The lines that one note is about. */
@@ -254,6 +255,19 @@ static int rate_title(const char *title)
     return strcasestr(title, "address") || strcasestr(title, "url") ? 2 : 1;
 }
 
+static bool is_title_of_further_host(const char *title)
+{
+    static const char *const words[] = {"backup",  "failover", "fallback", "main",
+                                        "primary", "reserve",  "second",   "sentr",
+                                        "spare",   "standby",  "validator"};
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+        const char *found = strcasestr(title, words[i]);
+        if (found && (found == title || !isalpha((unsigned char)found[-1])))
+            return true;
+    }
+    return false;
+}
+
 /* Reads the titles, and finds the one column with addresses whose title fits best. If no column fits,
  * addresses are taken from whole lines. */
 static void read_titles(char *heading, const char *rows, struct table *table)
@@ -267,6 +281,7 @@ static void read_titles(char *heading, const char *rows, struct table *table)
             *heading++ = '\0';
         int rating = rate_title(title);
         table->is_for_nodes[column.number] = rating == 0;
+        table->is_for_spares[column.number] = rating > 0 && is_title_of_further_host(title);
         if (rating < best_rating || !has_address_in_column(rows, column))
             continue;
         table->agents = rating > best_rating ? column : (struct column){0};
@@ -295,6 +310,15 @@ static uint32_t count_extra_cells(const char *row, const struct table *table)
     return filled > table->column_count ? filled - table->column_count : 0;
 }
 
+/* Returns whether a cell outside of the agents' column names an agent too. Its title says so, and
+ * it has an address that is not that of a node's RPC or peers. */
+static bool is_further_agent(const struct table *table, uint32_t number, const char *cell,
+                             size_t length)
+{
+    return number < COLUMNS_MAX && table->is_for_spares[number] && contains_address(cell, length) &&
+           !memmem(cell, length, ":2665", strlen(":2665"));
+}
+
 /* Cuts the part out of a row that names its agent: the cell in the agents' column, and `extra` more,
  * since unquoted separators can have moved it that far. Notes an address in any other cell. */
 static char *cut_agents_part(struct listing *listing, char *row, uint32_t extra)
@@ -310,6 +334,7 @@ static char *cut_agents_part(struct listing *listing, char *row, uint32_t extra)
             end = row + length;
         if (number < table->agents.number || number > table->agents.number + extra)
             has_more |= !(number < COLUMNS_MAX && table->is_for_nodes[number]) &&
+                        (extra > 0 || !is_further_agent(table, number, row, length)) &&
                         contains_address(row, length);
         row += length + (row[length] != '\0');
     }
@@ -343,6 +368,22 @@ static bool add_line(struct watch_agents *agents, char *line, struct fault *faul
                             "begins with #");
 }
 
+/* Adds the agents that a row has outside of the agents' column. */
+static bool add_further_agents(struct listing *listing, char *row, struct fault *fault)
+{
+    const struct table *table = &listing->table;
+    for (uint32_t number = 0; *row; number++) {
+        char *cell = row;
+        size_t length = measure_cell(cell, table->agents.separator);
+        row += length + (cell[length] != '\0');
+        cell[length] = '\0';
+        if (number != table->agents.number && is_further_agent(table, number, cell, length) &&
+            !add_line(listing->agents, cell, fault))
+            return false;
+    }
+    return true;
+}
+
 /* Returns whether a row has more than separators and the dashes of a ruled line. */
 static bool has_words(const char *row)
 {
@@ -360,8 +401,14 @@ static bool add_row(struct listing *listing, char *row, struct fault *fault)
         return add_line(listing->agents, row, fault);
     uint32_t before = watch_agents_count(listing->agents);
     uint32_t extra = count_extra_cells(row, &listing->table);
+    char *whole = strdup(row);
+    assert(whole);
     char *part = cut_agents_part(listing, row, extra);
-    if (strpbrk(part, extra > 0 ? ":" : ".:") && !add_line(listing->agents, part, fault))
+    bool good =
+        (!strpbrk(part, extra > 0 ? ":" : ".:") || add_line(listing->agents, part, fault)) &&
+        (extra > 0 || add_further_agents(listing, whole, fault));
+    free(whole);
+    if (!good)
         return false;
     uint32_t added = watch_agents_count(listing->agents) - before;
     if (added == 0)
@@ -394,11 +441,39 @@ static uint32_t count_cell_breaks(const char *line)
     return count;
 }
 
+/* Returns whether a line such as "#2,b,ADDRESS" is a row that was commented out. It is if other
+ * rows begin with a bare number or with their address; otherwise "#2" is the row's name. */
+static bool are_numbered_rows_comments(const char *text)
+{
+    char *copy = strdup(text);
+    bool are_comments = false;
+    assert(copy);
+    for (char *next = copy; next && !are_comments;) {
+        char *line = cut_next_line(&next);
+        const char *first = contains_address(line, strlen(line)) ? cut_next_field(&line) : NULL;
+        are_comments = first && (is_address(first) || !first[strspn(first, "0123456789")]);
+    }
+    free(copy);
+    return are_comments;
+}
+
+/* Overwrites the first digit of each such line, so that it is read as any other comment. */
+static void comment_out_numbered_rows(char *text)
+{
+    for (char *line = text; *line; line += strcspn(line, "\n")) {
+        line += strspn(line, BLANKS "\n");
+        if (*line == '#' && is_numbered_row(line))
+            line[1] = '#';
+    }
+}
+
 static bool add_lines(struct listing *listing, char *text, size_t size, struct fault *fault)
 {
     uint32_t before = watch_agents_count(listing->agents);
     char place[32];
     blank_out_typography(text, size);
+    if (are_numbered_rows_comments(text))
+        comment_out_numbered_rows(text);
     join_lines_of_cells(text);
     uint32_t headings = count_heading_lines(text);
     for (uint32_t row = 1; text; row++) {

@@ -62,12 +62,15 @@ static void on_run_done(void *owner, bool ok, const char *text)
 }
 
 /* Returns the value of STAGGER_TURN_TARGET. At an upgrade's height that is the plan's name; only
- * the command that installs gets the version that the operator has named in its place. */
+ * the command that installs gets the version that the operator has named in its place. The hooks
+ * around a rollback's start get none, since they would install the failed version again. */
 static const char *choose_target(const struct runtime *runtime, const struct runtime_job *job,
                                  bool is_hook)
 {
     if (!job)
         return runtime->target;
+    if (is_hook && job->step == STEP_RESTORE)
+        return "";
     bool installs = job->step == STEP_REINIT && !is_hook;
     bool restores = job->step == STEP_RESTORE || (installs && job->back);
     if (restores && !*job->target) /* or a script would take it for a restart */

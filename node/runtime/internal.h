@@ -3,6 +3,7 @@
 #define STAGGER_NODE_RUNTIME_INTERNAL_H
 
 #include "node/base/errand.h"
+#include "node/home/signing_state.h"
 #include "node/runtime/host_lock.h"
 #include "node/runtime/runtime.h"
 
@@ -57,6 +58,10 @@ struct runtime {
     bool is_hurried;   /* this step was told to end */
     bool has_own_hook; /* runs[0] has a hook of a start that the driver makes between steps */
     enum pre_start pre_start;
+    struct { /* as it was before a pre_start that follows no post_stop */
+        struct signing_state state;
+        struct signing_owner owner;
+    } signing;
     bool is_unrestored; /* the operator's restore command has failed in this step */
     int64_t refused_ms; /* since when it waits for another node to leave the data; 0: it does not */
     bool ended_ok;

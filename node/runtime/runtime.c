@@ -442,6 +442,7 @@ void runtime_destroy(struct runtime **pointer, bool stop_node)
     errand_leave(&runtime->runs[2].errand);
     wake_destroy(&runtime->wake);
     host_lock_release(&runtime->hold);
+    signing_state_clear(&runtime->signing.state);
     free(runtime->dir);
     free(runtime);
     *pointer = NULL;

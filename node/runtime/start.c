@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "node/base/wake.h"
+#include "node/home/places.h"
 #include "node/runtime/internal.h"
 #include "node/runtime/start_gate.h"
 
@@ -38,11 +39,45 @@ static bool is_pre_start_due(const struct runtime *runtime)
            (runtime->phase == PHASE_IDLE || runtime->job.step == STEP_RESTORE);
 }
 
+static void remember_signing_state(struct runtime *runtime)
+{
+    const char *home = place_home(runtime->config.settings);
+    char path[PLACE_MAX];
+    signing_state_clear(&runtime->signing.state);
+    if (!home)
+        return;
+    place_signed(home, path);
+    (void)!signing_state_read(path, &runtime->signing.state);
+    runtime->signing.owner = signing_owner_read(home);
+}
+
+/* Puts the remembered signing state back if pre_start has lowered it. After a crash or a boot, and
+ * in a rollback, no post_stop has run, so a hook that copies back what post_stop has saved brings
+ * an old state. The start gate judges the result as it does any file. */
+static void undo_lowered_signing_state(struct runtime *runtime)
+{
+    struct signing_state *before = &runtime->signing.state, now;
+    const char *home = place_home(runtime->config.settings);
+    char path[PLACE_MAX];
+    if (!before->content)
+        return;
+    const struct signing_owner owner = signing_owner_read(home);
+    place_signed(home, path);
+    if (signing_state_read(path, &now) && signing_is_lower(now.point, before->point) &&
+        signing_compare_owners(&owner, &runtime->signing.owner) == OWNER_SAME &&
+        signing_state_write(path, before->content, NULL))
+        runtime_note(runtime, "hooks.pre_start has lowered the signing state: the one from "
+                              "before that hook is back");
+    signing_state_clear(&now);
+    signing_state_clear(before);
+}
+
 /* Notes the hook's result, and lets a step continue that has waited for it. */
 static void on_own_hook_ended(void *owner, bool ok, const char *text)
 {
     struct runtime *runtime = owner;
     runtime->has_own_hook = false;
+    undo_lowered_signing_state(runtime);
     if (!ok)
         runtime_note(runtime, "%s", text);
     else if (runtime->pre_start == PRE_START_TRIED)
@@ -67,6 +102,7 @@ enum start_answer runtime_may_start(struct runtime *runtime, struct fault *why)
     if (is_pre_start_due(runtime) && (start_is_allowed(answer) || can_hook_lift(runtime, answer))) {
         if (is_own) {
             runtime->pre_start = PRE_START_TRIED;
+            remember_signing_state(runtime);
             run_own_hook(runtime, SETTING_HOOKS_PRE_START);
         }
         return START_NOT_YET;
@@ -131,6 +167,7 @@ void runtime_drive(struct runtime *runtime)
 static void on_pre_of_restore(void *owner, bool ok, const char *text)
 {
     struct runtime *runtime = owner;
+    undo_lowered_signing_state(runtime);
     if (!ok && runtime->is_hurried) {
         runtime_end_step(runtime, false, text);
         return;
@@ -152,6 +189,7 @@ bool runtime_confirm_start(struct runtime *runtime)
     if (is_allowed) {
         runtime->phase = PHASE_PRE;
         runtime->pre_start = PRE_START_TRIED;
+        remember_signing_state(runtime);
         runtime_run(runtime, SETTING_HOOKS_PRE_START, &runtime->job, on_pre_of_restore, runtime);
     }
     return false;

@@ -870,6 +870,11 @@ class Kept(OneUnit):
         self.assertIn("+ systemd.unit = node.service", said["differences"])
         self.assertIn("not checked: ", " ".join(said["notes"]))
 
+    def test_a_dry_run_names_secrets_that_are_still_to_be_written(self):
+        said = self.setup_host("--dry-run", "--web-listen=127.0.0.1:26680",
+                               "--web-token-file=/etc/stagger/a", "--notify-slack=/etc/stagger/b")
+        self.assertRegex("\n".join(said["notes"]), "web.token_file does not exist yet\n.*slack")
+
     def test_a_dry_run_refuses_the_same_key(self):
         for words in (("--dry-run",), ()):
             self.fails(1, self.words("--yes", "--import", "no-such-key", *words), "no-such-key")

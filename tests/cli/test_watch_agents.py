@@ -90,7 +90,7 @@ class Lists(Case):
                 (f'Name,Address\n"two\nlines",{a}\nspare,\nnew,none yet\n', "line 4, line 5: left out, since there is no address in column 2", [a]),
                 (f"Name,Agent\n#paris,{token}\n# old,{token}\na,{a}\n", "line 2: left out as a comment", [a]),
                 (f"Name;Agent\na;{a}\n; {token}\n", "line 3: left out as a comment", [a]),
-                (f"Name,Agent,Spare\na,{a},{token}\n", "line 2: an address is left out, since agents are read only from column 2", [a]),
+                (f"Name,Agent,Explorer\na,{a},{token}\n", "line 2: an address is left out, since agents are read only from column 2", [a]),
                 (f'Name,Agent\n"b,{token}\nrack 19",{a}\n', "line 2: an address is left out", [a]),
                 (f"Name,RPC,Agent\nparis, rack 2,{a},{b}\nc,{a},\n" + f"d,{a},{b}\n", "line 2: there are more cells than headings", [a, b, b])):
             self.file.write_text(content)
@@ -99,6 +99,16 @@ class Lists(Case):
                 self.assertIn(f"note: agents: {note}", done.stderr)
                 self.assertNotIn("SECRET", done.stderr)
                 self.assertEqual(sorted(row["url"] for row in json.loads(done.stdout)["agents"]), sorted(urls))
+
+    def test_rows_that_are_commented_out_and_rows_with_two_agents(self):
+        a, b, c = (self.mocks.add(answer(name)) for name in "abc")
+        for content in (f"No,Name,Agent\n1,a,{a}\n#2,c,{c}\n3,b,{b}\n", f"{a}\n #2;c;{c}\n{b}",
+                        f"#1,a,{a}\n#2,b,{b}\n", f"Name,Agent,Spare,Spare RPC\na,{a},{b},{c}\n",
+                        f"Name,Agent\na,{a},{b}\n", f"Name,Agent 1,Agent 2\na,{a},{b}\n"):
+            self.file.write_text(content)
+            with self.subTest(content=content):
+                told = json.loads(self.watch("--json", *PATIENT, "--agent", "agents").stdout)
+                self.assertEqual([row["url"] for row in told["agents"]], [a, b])
 
     def test_addresses_files_and_standard_input_together(self):
         a, b, c = (self.mocks.add(answer(name)) for name in "abc")

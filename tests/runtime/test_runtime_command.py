@@ -532,6 +532,29 @@ class Hooks(unittest.TestCase):
             self.assertIn(" ok ", tool.step("start"))
             self.assertEqual(world.called(), ["pre-start", "post-start"])
 
+    def test_those_of_a_rollback_get_no_version_to_install(self):
+        with World() as world:
+            told = world.folder / "told"
+            hook = world.script("pre", f'echo "$STAGGER_TURN_STEP:$STAGGER_TURN_TARGET" >>"{told}"')
+            tool = world.commands(f"--pre-start={hook}")
+            tool.ask("aim v2", "aimed")
+            for step in STEPS:
+                self.assertIn(" ok ", tool.step(step))
+            self.assertEqual(told.read_text().split(), ["start:v2", "restore:"])
+
+    def test_one_that_follows_no_stop_lowers_no_signing_state(self):
+        with World() as world:
+            state = world.home / "data/priv_validator_state.json"
+            state.write_text('{"height": "90"}')
+            hook = world.script("pre", f"""echo '{{"height": "50"}}' >"{state}" """)
+            tool = world.node(f"--pre-start={hook}")
+            tool.say("supervise")
+            tool.until("changed up")
+            self.assertIn('"90"', state.read_text())
+            for step in ("stop", "reinit", "restore"):
+                self.assertIn(" ok ", tool.step(step))
+            self.assertIn('"90"', state.read_text())
+
     def test_neither_a_rollback_nor_the_drivers_own_start_depends_on_them(self):
         for way in ("exit 5", "exec sleep 1000"):
             with self.subTest(way), World() as world:

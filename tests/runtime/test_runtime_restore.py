@@ -221,6 +221,39 @@ class Layouts(Case):
         self.assertIn("was made with a different genesis", self.succeed("restore", NAME))
         self.assert_data("old")
 
+    def upgrade_after_backup(self, **entry):
+        """Returns a host whose history has this upgrade, and whose backup is of height 100."""
+        host = self.make_host()
+        put_file(host.home / "config" / "genesis.json", '{"chain_id": "test-1"}')
+        host.install_v2()
+        host.write_files("new")
+        history = host.root / "agent" / "upgrades.json"
+        entry |= {"name": "v2", "chain_id": "test-1", "verdict": "pass", "replaces": "genesis"}
+        history.touch(0o600)
+        history.write_text(json.dumps({"version": 1, "upgrades": [entry]}))
+        host.environment["STAGGER_AGENT_DIR"] = str(history.parent)
+        return host
+
+    def test_a_final_fork_is_crossed_only_by_force(self):
+        host = self.upgrade_after_backup(kind="fork", height=150)
+        put_file(host.home / "config" / "genesis.json", '{"chain_id": "test-2"}')
+        self.refuse("before the fork v2.*--force", "restore", "latest")
+        self.succeed("restore", "latest", "--force")
+        self.assert_data("old")
+
+    def test_the_data_of_an_announced_height_keep_the_new_version(self):
+        host = self.upgrade_after_backup(kind="agreed", height=100)
+        self.assertIn("the installed version stays", self.succeed("restore", "latest"))
+        self.assert_data("old")
+        self.assertEqual((host.tree / "current").resolve().name, "v2")
+
+    def test_earlier_data_and_a_running_sidecar_get_warnings(self):
+        host = self.upgrade_after_backup(kind="agreed", height=150)
+        with (host.home / "data" / "prices").open("w") as file:
+            fcntl.flock(file, fcntl.LOCK_EX)
+            self.assertRegex(self.succeed("restore", "latest"),
+                             "warning: .*locked .*prices.*\nwarning: .*announced height 150")
+
     def test_a_different_node_is_left_alone(self):
         """Its backup has a link to its database, and says where its contracts are. Neither may be written to, nor the backup used up."""
         other = self.make_host(database="link", wasm=True)
