@@ -96,7 +96,11 @@ static void run_own_hook(struct runtime *runtime, enum setting hook)
 enum start_answer runtime_may_start(struct runtime *runtime, struct fault *why)
 {
     bool is_own = runtime->phase == PHASE_IDLE;
-    if (runtime->has_own_hook)
+    /* The driver's pause after a crash can end while a step waits for pre_start, or runs it. */
+    bool is_before_steps_start = (runtime->phase == PHASE_EARLY || runtime->phase == PHASE_PRE) &&
+                                 runtime_step_starts(runtime->job.step) &&
+                                 runtime_has_hook(runtime, SETTING_HOOKS_PRE_START);
+    if (runtime->has_own_hook || is_before_steps_start)
         return START_NOT_YET;
     enum start_answer answer = ask_start_gate(runtime, why);
     if (is_pre_start_due(runtime) && (start_is_allowed(answer) || can_hook_lift(runtime, answer))) {

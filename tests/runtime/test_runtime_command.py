@@ -555,6 +555,19 @@ class Hooks(unittest.TestCase):
                 self.assertIn(" ok ", tool.step(step))
             self.assertIn('"90"', state.read_text())
 
+    def test_the_drivers_own_start_waits_for_the_hook_of_a_step(self):
+        """The step begins in the pause after a crash, which ends while its hook is running."""
+        with World() as world:
+            slow, events = world.folder / "slow", world.home / "data/events"
+            hook = world.script("pre", f'[ ! -e "{slow}" ] || {{ sleep 2; cp "{events}" "{slow}"; }}')
+            tool = world.node(f"--pre-start={hook}", "--process-restart=1s")
+            self.assertIn(" ok ", tool.step("start"))
+            slow.touch()
+            os.kill(wait_for(world.running, "the node runs")[0][0], signal.SIGKILL)
+            tool.until("changed starting")
+            self.assertIn(" ok ", tool.step("start"))
+            self.assertEqual(slow.read_text().count("start "), 1)
+
     def test_neither_a_rollback_nor_the_drivers_own_start_depends_on_them(self):
         for way in ("exit 5", "exec sleep 1000"):
             with self.subTest(way), World() as world:
