@@ -50,6 +50,8 @@ add_library(stagger_node STATIC
     agent/blocks.c
     agent/chain.c
     agent/check_answer.c
+    agent/check_files.c
+    agent/check_finding.c
     agent/control.c
     agent/dry_run.c
     agent/forget.c
@@ -62,6 +64,7 @@ add_library(stagger_node STATIC
     agent/owner.c
     agent/page.c
     agent/peers.c
+    agent/precheck.c
     agent/refusal.c
     agent/rehearsal.c
     agent/request.c
@@ -80,6 +83,7 @@ add_library(stagger_node STATIC
     agent/undo.c
     agent/wait.c
     agent/wait_step.c
+    agent/warnings.c
     agent/web.c
     backup/backup.c
     backup/backup_run.c
@@ -180,8 +184,6 @@ add_library(stagger_node STATIC
     command/check.c
     command/check_alerts.c
     command/check_config.c
-    command/check_files.c
-    command/check_finding.c
     command/check_report.c
     command/check_running.c
     command/checksum.c
@@ -214,6 +216,7 @@ add_library(stagger_node STATIC
     command/prepare_place.c
     command/prepare_test.c
     command/replay.c
+    command/restore_risks.c
     command/rights.c
     command/rollcall_print.c
     command/run.c
@@ -536,6 +539,7 @@ add_library(stagger_node STATIC
     upgrade/services.c
     upgrade/node_height.c
     upgrade/height.c
+    upgrade/hindrance.c
     upgrade/history.c
     upgrade/notes.c
     upgrade/plan.c

@@ -1,4 +1,4 @@
-#include "node/command/check_finding.h"
+#include "node/agent/check_finding.h"
 
 void finding_add_list(struct finding *finding, enum result result, const char *format,
                       va_list arguments)

@@ -22,7 +22,7 @@
 #include "node/base/json_value.h"
 #include "node/base/node_options.h"
 #include "node/base/shell.h"
-#include "node/command/check_finding.h"
+#include "node/agent/check_finding.h"
 #include "node/driver/driver.h"
 #include "node/home/databases.h"
 #include "node/home/node_user.h"

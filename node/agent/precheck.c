@@ -1,0 +1,2 @@
+/* Checks whether the node can start again. */
+#include "node/agent/check_finding.h"
