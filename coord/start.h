@@ -51,6 +51,9 @@ struct start_facts {
     bool awaits_evidence; /* other nodes are being asked about that */
     /* Its key has signed while its signing state stood still or could not be seen, and the operator has not released the node since. */
     bool has_left_its_state;
+    /* These are set only while the agent cannot write its own files. */
+    bool lacks_records;       /* one could not be read, and might have forbidden this start */
+    bool is_state_unwritable; /* the node could not save its signing state either */
 };
 
 enum start_answer {
@@ -68,6 +71,8 @@ enum start_answer {
     START_NOT_AS_SECOND_SIGNER,
     START_NOT_BEFORE_EVIDENCE,
     START_NOT_WITH_LEFT_STATE,
+    START_NOT_WITHOUT_RECORDS,
+    START_NOT_ON_FULL_DISK,
 };
 
 /* Returns whether the node can start now and with which signing state, or the first reason

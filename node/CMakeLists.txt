@@ -283,6 +283,7 @@ add_library(stagger_node STATIC
     driver/process.c
     driver/remedy.c
     driver/systemd.c
+    driver/unit_watch.c
     feed/answer.c
     feed/ask.c
     feed/chain.c
@@ -348,6 +349,7 @@ add_library(stagger_node STATIC
     guard/signing.c
     guard/signing_copy.c
     guard/start.c
+    guard/stopped.c
     guard/trial.c
     guard/trial_file.c
     guard/running.c
@@ -359,6 +361,7 @@ add_library(stagger_node STATIC
     home/databases.c
     home/free_space.c
     home/halt_settings.c
+    home/holder.c
     home/mempool.c
     home/node_user.c
     home/owner.c
@@ -440,6 +443,7 @@ add_library(stagger_node STATIC
     setup/container.c
     setup/dropin.c
     setup/environment.c
+    setup/handover.c
     setup/home.c
     setup/host.c
     setup/install.c
@@ -490,6 +494,7 @@ add_library(stagger_node STATIC
     status/concern_outage.c
     status/concern_outlook.c
     status/concern_proposal.c
+    status/concern_stopped.c
     status/concern_upgrade.c
     status/concern_validator.c
     status/estimate.c

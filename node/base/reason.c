@@ -15,9 +15,11 @@ static bool starts_with(const char *line, const char *words)
     return strncmp(line, words, strlen(words)) == 0;
 }
 
-static bool is_go_panic(const char *line)
+bool reason_is_crash(const char *line)
 {
-    return starts_with(line, "panic: ") || starts_with(line, "fatal error: ");
+    const char *after_capitals = line + strspn(line, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+    bool is_signal = starts_with(line, "SIG") && starts_with(after_capitals, ": ");
+    return is_signal || starts_with(line, "panic: ") || starts_with(line, "fatal error: ");
 }
 
 /* Returns whether the line looks like cobra's usage text: "Usage:", an indented line, or "Use ... --help". */
@@ -48,8 +50,8 @@ void reason_follow(char *reason, size_t room, const char *coloured)
     char line[LINE_MAX_BYTES];
     if (!*strip_colours(coloured, line))
         return;
-    if (is_go_panic(line) ||
-        !(is_go_panic(reason) || (starts_with(reason, "Error: ") && is_usage_line(line))))
+    if (reason_is_crash(line) ||
+        !(reason_is_crash(reason) || (starts_with(reason, "Error: ") && is_usage_line(line))))
         (void)text_shown(line, reason, room);
 }
 
@@ -150,8 +152,14 @@ enum signer_news reason_read_signer_news(const char *coloured, char text[FAILURE
             return SIGNER_IS_AWAY;
         }
     }
-    return strstr(lower, "signerlistener: connected") || is_go_panic(line) ? SIGNER_IS_NOT_TO_BLAME
-                                                                           : SIGNER_NO_NEWS;
+    return strstr(lower, "signerlistener: connected") || reason_is_crash(line)
+               ? SIGNER_IS_NOT_TO_BLAME
+               : SIGNER_NO_NEWS;
+}
+
+bool reason_is_signer_connection(const char *line)
+{
+    return strstr(line, SIGNER_CONNECTED) != NULL;
 }
 
 void reason_find(char *reason, size_t room, char *text)

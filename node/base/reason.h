@@ -25,6 +25,10 @@ void reason_follow(char *reason, size_t room, const char *line);
  * `text`. */
 void reason_find(char *reason, size_t room, char *text);
 
+/* Returns whether the line is the first of a crash of a Go program: a panic, a fatal error of its
+ * runtime, or a signal in C code, as in "SIGSEGV: segmentation violation". */
+bool reason_is_crash(const char *line);
+
 /* --- failures that no restart fixes, in the order of how much they explain --- */
 
 enum failure_kind {
@@ -67,5 +71,10 @@ enum signer_news {
  * the part of the line that says so to `text`, which is safe to print. The words are the node's, so
  * they are the same with every signer. */
 enum signer_news reason_read_signer_news(const char *line, char text[FAILURE_TEXT_MAX]);
+
+#define SIGNER_CONNECTED "SignerListener: Connected"
+
+/* Returns whether the line says that a remote signer has connected. */
+bool reason_is_signer_connection(const char *line);
 
 #endif

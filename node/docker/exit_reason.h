@@ -25,6 +25,9 @@ struct exit_reason {
     bool plain;    /* the log of a terminal, which has no frames */
     size_t size;
     char line[EXIT_REASON_MAX], reason[EXIT_REASON_MAX];
+    char id[101];    /* of the container */
+    uint32_t lines;  /* that were requested */
+    bool has_stacks; /* of goroutines, among those lines */
 };
 
 /* Reads the log of the container `id`, then calls done() with the failure `text` and the reason

@@ -163,6 +163,9 @@ bool guard_signs_elsewhere(const struct agent *agent);
 bool guard_awaits_key_release(const struct agent *agent);
 /* Returns whether the node can keep running, but could not be started again before `unpause`. A restart has to wait then. */
 bool guard_bars_restart(const struct agent *agent);
+/* Returns whether the running node signs nothing by its signing state, while its key does. A spare
+ * might sign, and a restart that cures the node would add a second signer. `unpause` ends that. */
+bool guard_suspects_spare(const struct agent *agent);
 /* Returns whether the key signs elsewhere, and anything shows that the node runs. */
 bool guard_does_second_signer_run(const struct agent *agent);
 /* Returns what the other nodes show of the key now. */

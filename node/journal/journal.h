@@ -131,7 +131,8 @@ struct journal_found {
 };
 
 /* `owner` says whose journal it is, in one line: chain id and validator's address. False with a fault: another agent
- * has it, it is another validator's or a newer version's, or the directory cannot be written; nothing was changed. */
+ * has it, it is another validator's or a newer version's, or the directory cannot be written; nothing was changed.
+ * A full disk is no fault: journal_trouble() tells of it, and a later sync finishes the opening. */
 MUST_CHECK bool journal_open(const char *dir, const char *owner, struct instant now,
                              struct journal **journal, struct journal_found *found,
                              struct fault *fault);

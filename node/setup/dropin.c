@@ -50,6 +50,38 @@ json_t *dropin_list_first_part(const char *text)
     return lines;
 }
 
+/* Writes the old unit that the first of a drop-in's lines names. Returns false if it names none. */
+static bool read_old_unit_name(const json_t *lines, char name[HOST_WORD_MAX])
+{
+    const char *first = in_list(lines, 0);
+    if (strncmp(first, FROM_UNIT, strlen(FROM_UNIT)) != 0)
+        return false;
+    snprintf(name, HOST_WORD_MAX, "%.*s", (int)(strlen(first) - strlen(FROM_UNIT)) - 1,
+             first + strlen(FROM_UNIT));
+    return unit_is_name(name);
+}
+
+void dropin_find_old_unit(const struct host *host, const char *home, char name[HOST_WORD_MAX])
+{
+    char pattern[HOST_PATH_MAX];
+    snprintf(pattern, sizeof pattern, SERVICE_DROPINS "/setup.conf", "stagger*");
+    json_t *texts = host_read_matching_files(host, pattern), *of_home = json_array(), *text;
+    const char *path;
+    bool is_found = false;
+    old_unit_allow_writing(home, of_home);
+    json_object_foreach(texts, path, text)
+    {
+        json_t *lines = dropin_list_first_part(json_string_value(text));
+        if (!is_found && words_find_word(lines, in_list(of_home, 0)) < json_array_size(lines))
+            is_found = read_old_unit_name(lines, name);
+        json_decref(lines);
+    }
+    if (!is_found)
+        *name = '\0';
+    json_decref(of_home);
+    json_decref(texts);
+}
+
 /* --- the first part, for a new node --- */
 
 /* Returns whether a variable of the node goes into the agent's service: those for cosmovisor, for
@@ -207,12 +239,7 @@ static void restore_old_confinement(const struct service_plan *plan, json_t *lin
 {
     char name[HOST_WORD_MAX];
     struct unit unit;
-    const char *first = in_list(lines, 0);
-    if (strncmp(first, FROM_UNIT, strlen(FROM_UNIT)) != 0 || !plan->node)
-        return;
-    snprintf(name, sizeof name, "%.*s", (int)(strlen(first) - strlen(FROM_UNIT)) - 1,
-             first + strlen(FROM_UNIT));
-    if (!unit_is_name(name) || !unit_read(plan->host, name, &unit))
+    if (!plan->node || !read_old_unit_name(lines, name) || !unit_read(plan->host, name, &unit))
         return;
     old_unit_copy_confinement(plan, &unit, lines);
     unit_clear(&unit);

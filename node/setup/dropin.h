@@ -32,4 +32,7 @@ void dropin_hide_secrets(const struct service_plan *plan, json_t *lines, json_t 
 void dropin_write_texts(const struct service_plan *plan, struct service_file *dropin,
                         struct service_file *variables);
 
+/* Writes the name of the unit from which an agent has taken over the node of this home, or "". */
+void dropin_find_old_unit(const struct host *host, const char *home, char name[HOST_WORD_MAX]);
+
 #endif

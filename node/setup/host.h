@@ -151,6 +151,11 @@ void host_add_container_nodes(const struct host *host, const char *socket,
 /* Adds the nodes among the host's running processes to the list. */
 void host_add_process_nodes(const struct host *host, struct host_nodes *nodes);
 
+/* Fills in the node that this unit starts, for host_node_clear(). Returns false if it starts none.
+ * With `guesses` it finds only a node with an unusual subcommand. */
+bool host_read_unit_node(const struct host *host, const char *name, bool guesses,
+                         struct host_node *out);
+
 /* Adds the nodes that the host's systemd services start to the list. */
 void host_add_unit_nodes(const struct host *host, struct host_nodes *nodes);
 /* The usual places of a node's home. */

@@ -291,15 +291,13 @@ static bool is_home_taken(const struct host *host, const struct host_nodes *node
     return false;
 }
 
-/* Adds the node that this systemd unit starts to `nodes`, if it starts one. With `guesses` it takes only a unit with an unusual
- * subcommand, and only for a home that nothing else runs. */
-static void add_unit_node(const struct host *host, const char *name, bool guesses,
-                          struct host_nodes *nodes)
+bool host_read_unit_node(const struct host *host, const char *name, bool guesses,
+                         struct host_node *out)
 {
     struct host_node node = {.keeper = KEEPER_UNIT};
     struct unit unit;
     if (!unit_read(host, name, &unit))
-        return;
+        return false;
     snprintf(node.unit, sizeof node.unit, "%s", name);
     snprintf(node.user, sizeof node.user, "%s", unit_value(&unit, "User"));
     node.environment = unit_build_environment(host, &unit);
@@ -316,12 +314,27 @@ static void add_unit_node(const struct host *host, const char *name, bool guesse
         found = !found && strcmp(unit_value(&unit, "Type"), "oneshot") != 0 &&
                 program_guess_node(&named, unit.words, node.environment, &node);
     const char *folder = in_text(node.environment, "PWD"); /* where a script has gone */
-    if (found && node_find_home(host, folder, NULL, &node) &&
-        !(guesses && (!*node.home || is_home_taken(host, nodes, &node))))
-        host_nodes_add(host, nodes, &node);
+    found = found && node_find_home(host, folder, NULL, &node);
+    if (found)
+        *out = node;
     else
         host_node_clear(&node);
     unit_clear(&unit);
+    return found;
+}
+
+/* Adds the node that this systemd unit starts to `nodes`, if it starts one. With `guesses` it takes only a unit with an unusual
+ * subcommand, and only for a home that nothing else runs. */
+static void add_unit_node(const struct host *host, const char *name, bool guesses,
+                          struct host_nodes *nodes)
+{
+    struct host_node node;
+    if (!host_read_unit_node(host, name, guesses, &node))
+        return;
+    if (guesses && (!*node.home || is_home_taken(host, nodes, &node)))
+        host_node_clear(&node);
+    else
+        host_nodes_add(host, nodes, &node);
 }
 
 void host_add_unit_nodes(const struct host *host, struct host_nodes *nodes)

@@ -4,6 +4,7 @@
 #define STAGGER_NODE_STATE_CONFIG_H
 
 #include <czmq.h>
+#include <jansson.h>
 
 #include "coord/coord.h"
 #include "node/settings/settings.h"
@@ -18,6 +19,8 @@ struct agent_config {
     /* Asks for the agent to be destroyed and created again once its handlers have returned, as
      * after an upgrade. */
     void (*anew)(void *owner);
+    /* Returns a new list of systemd's units that would also start the node. It can be NULL. */
+    json_t *(*list_old_units)(const struct settings *settings);
     /* If too few others can compare this node's genesis, it is started only after the operator
      * confirms it with "trust". */
     bool vouches;

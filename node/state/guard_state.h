@@ -65,6 +65,7 @@ struct guard_remote_signer {
     int64_t seen_ms;             /* when that was read */
     bool is_line_new;            /* it has explained no exit yet */
     bool is_in_search;           /* the present search of the log has met such a line */
+    uint32_t connections;        /* of the signer, since the node's latest block or start */
     enum exit_search search;
     bool has_caused_exit; /* the answer for the latest exit, or failed start */
 };
@@ -131,6 +132,7 @@ struct guard_key {
     /* These are stored, and so is a part of the history. */
     struct key_evidence evidence;
     bool is_in_doubt; /* the key has signed, and no signing state shows that the node did */
+    bool is_unused_file_accepted; /* by `unpause`, until the signing state rises again */
     bool is_unsaved;
     struct key_history history;
     struct key_note saved_note; /* as key-note.json has it; all zero: there is no such file */
@@ -224,7 +226,9 @@ struct guard_state {
     struct guard_signing signing;
     struct guard_key key;
     struct guard_trial trial;
-    enum start_answer answer; /* to the latest question whether the node can start */
+    struct stopped_watch *stopped; /* guard/stopped.h */
+    bool lacks_records;            /* one could not be read, and nothing could be written since */
+    enum start_answer answer;      /* to the latest question whether the node can start */
 };
 
 #endif

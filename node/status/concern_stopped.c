@@ -1,0 +1,108 @@
+/* Reports what contradicts "the node is stopped", or soon would (concern_stopped.h). */
+#include "node/status/concern_stopped.h"
+
+#include <assert.h>
+
+#include "node/status/concern.h"
+
+#define AT_ONCE_MS 1
+
+const char *status_deny_stop(const struct agent *agent)
+{
+    enum stopped_verdict verdict = stopped_get_verdict(agent);
+    if (verdict == STOPPED_NOT_EXPECTED || verdict == STOPPED_SEEN)
+        return NULL;
+    if (verdict == STOPPED_EXITING)
+        return "waiting for the node to exit";
+    if (!runtime_driver(agent->settings)->starts)
+        return "the node runs; `stagger unpause` ends the maintenance";
+    return verdict == STOPPED_RUNS ? "its node runs, although it should be down"
+                                   : "its node has been started, although it should be down";
+}
+
+/* Advises how to stop the process. Its unit is stopped only if that is known to be the node's: a
+ * node can also run in the unit of cron or of sshd. */
+static struct advice advise_on_stop(const struct agent *agent, const struct holder *holder)
+{
+    const char *old_unit = stopped_get_old_unit(agent);
+    enum runtime_keeper keeper = runtime_driver(agent->settings)->keeper;
+    bool is_drivers = runtime_sees_node(agent->runtime);
+    char pid[16];
+    if (*old_unit)
+        return remedy_advise(SHELL_LINE("systemctl", "disable", "--now", old_unit), " stops it");
+    if (is_drivers && keeper == KEEPER_UNIT)
+        return remedy_advise(
+            SHELL_LINE("systemctl", "stop", settings_text(agent->settings, SETTING_SYSTEMD_UNIT)),
+            " stops it");
+    if (is_drivers && keeper == KEEPER_CONTAINER)
+        return remedy_advise(
+            SHELL_LINE("docker", "stop", settings_text(agent->settings, SETTING_DOCKER_CONTAINER)),
+            " stops it");
+    if (holder->pid == 0)
+        return remedy_advise(SHELL_LINE("ps", "-ef"), " shows the process to stop");
+    snprintf(pid, sizeof pid, "%d", holder->pid);
+    return remedy_advise(SHELL_LINE("kill", pid), " stops it, unless something starts it again");
+}
+
+struct advice status_explain_running_node(const struct agent *agent)
+{
+    const char *denial = status_deny_stop(agent);
+    assert(denial);
+    const struct holder holder = stopped_get_holder(agent);
+    const struct advice stop = advise_on_stop(agent, &holder);
+    struct advice advice = {.remedy = stop.remedy};
+    text_fit(advice.text, sizeof advice.text, "%s: %s%s%s%s. Until then, %sleave its data alone",
+             denial, holder.pid ? "it is " : "", holder.text, holder.pid ? "; " : "", stop.text,
+             agent_is_follower(agent) ? "" : "let no spare sign, and ");
+    return advice;
+}
+
+struct advice status_explain_old_unit(const struct agent *agent)
+{
+    const char *unit = stopped_get_old_unit(agent);
+    if (!*unit)
+        return (struct advice){.text = ""};
+    const struct advice stop =
+        remedy_advise(SHELL_LINE("systemctl", "disable", "--now", unit), " stops it");
+    struct advice advice = {.remedy = stop.remedy};
+    text_fit(advice.text, sizeof advice.text,
+             "the node's old unit %s is active or retrying: it starts the node whenever the agent "
+             "stops it; %s, and `stagger setup` shows how to keep it from starting",
+             unit, stop.text);
+    return advice;
+}
+
+static void report_running_node(const struct agent *agent, struct concerns *all)
+{
+    const struct advice advice = status_explain_running_node(agent);
+    bool runs = stopped_get_verdict(agent) == STOPPED_RUNS;
+    struct concern *concern = concern_add(
+        all, MESSAGE_NODE, runs && !agent_is_follower(agent) ? MESSAGE_CRITICAL : MESSAGE_WARNING,
+        runs ? CONCERN_RUNS : "started", 0, "%s", advice.text);
+    if (concern_set_remedy(agent, concern, advice.remedy) && runs)
+        concern->settle_ms = AT_ONCE_MS;
+}
+
+void concerns_check_stopped(const struct agent *agent, struct concerns *all)
+{
+    enum stopped_verdict verdict = stopped_get_verdict(agent);
+    const struct advice old_unit = status_explain_old_unit(agent);
+    /* This ends the alert, so that a further start sends a new one. A repair's outage goes on. */
+    concern_mark_known(all, MESSAGE_NODE,
+                       verdict == STOPPED_SEEN && agent->turn.started &&
+                           agent_is_in_maintenance(agent) && !agent->alarm.work.is_repair &&
+                           !concerns_have_outage(agent));
+    /* With the driver none, the operator is told to start the node before `unpause`. */
+    if (verdict >= STOPPED_HAS_PROCESS && runtime_driver(agent->settings)->starts)
+        report_running_node(agent, all);
+    if (*old_unit.text)
+        concern_set_remedy(
+            agent,
+            concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "old-unit", 0, "%s", old_unit.text),
+            old_unit.remedy);
+    const struct holder tool = stopped_get_holder(agent);
+    if (verdict == STOPPED_SEEN && tool.pid != 0)
+        concern_add(all, MESSAGE_CARE, MESSAGE_INFO, "databases", 0,
+                    "%s is using the node's databases: let it finish before the node starts",
+                    tool.text);
+}
