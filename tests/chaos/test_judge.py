@@ -430,6 +430,21 @@ def test_confirmed_plan_may_replace_a_later_patch(history):
     assert list_kinds(history, "good-stays") == []
 
 
+def test_hand_over_before_the_story_explains_no_silence(history):
+    history.began_at = 630
+    stop_node(history, 600)
+    change_statuses(history, 900, concerns=CRITICAL)
+    assert list_kinds(history, "ok-is-recent") != []
+
+
+@pytest.mark.parametrize(("ended_at", "is_fair"), [(600, True), (603, False)])
+def test_halt_that_ends_in_the_same_second_takes_no_pause(history, ended_at, is_fair):
+    history.blocks = history.find_blocks(0, 500) + history.find_blocks(600, END_S)
+    type_command(history, 590, "pause --wait", ended_at=ended_at)
+    change_statuses(history, 590, errand="maintenance")
+    assert (list_kinds(history, "requests-end") == []) == is_fair
+
+
 # --- planned work ---
 
 @pytest.mark.parametrize(("concerns", "kind"), [

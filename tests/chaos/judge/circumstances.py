@@ -113,7 +113,7 @@ def list_planned_stops(case: Case) -> list[float]:
     history, stops = case.history, []
     for run in history.runs:
         at = min(run.asked_to_stop_at, run.ended_at)
-        if at > case.until:
+        if not history.began_at <= at <= case.until:
             continue
         is_paused = is_in_maintenance(Case(history, at, at, run))
         if at == run.asked_to_stop_at:

@@ -16,6 +16,7 @@ from .facts import (
 START_EXCUSES = ("maintenance", "key-kept", "start-gated", "outdated", "ladder", "no-room", "slow-backup")
 ENDS_MAINTENANCE = ("unpause", "cancel", "forget", "tx unpause", "reboot")
 STARTUP_S = 30  # until a new agent takes commands
+READ_S = 1  # until an agent has read a new block
 START_S = 3  # until a driver confirms a start; a restart that is typed before that is the same one
 RESTART_S = 180  # for a restart that needs no turn, with the wait for a halt and a node that ignores SIGTERM
 ANSWER_S = 120  # from the end of a request until `--wait` has to return
@@ -149,10 +150,11 @@ def list_undone_work(history: History, command: Command) -> Iterator[str]:
     latest = next((run for run in reversed(history.runs) if run.at <= at), None)
     was_left_down = latest is not None and latest.asked_to_stop_at <= command.at
     near = [*history.find_blocks(0, at)[-1:], *history.find_blocks(at, FOREVER)[:2]]
+    was_moving = history.find_blocks(at - 2 * BLOCK_S, at - READ_S)
     if is_restart(command) and not any(command.at <= run.at <= at or (run.at <= command.at < max(run.serves_at, run.at + START_S)) for run in history.runs):
         yield "the node was not restarted"
     if command.is_a("pause") and history.chain in ("kira", "dcl") and len(near) == 3 and all(block.in_set for block in near) and \
-            at - near[0].at < 2 * BLOCK_S and not was_left_down:
+            was_moving and not was_left_down:
         yield "the validator is in the set"
     if command.is_a("unpause") and history.chain != "sentry" and len(near) == 3 and not any(block.in_set for block in near):
         yield "the validator is out of the set"

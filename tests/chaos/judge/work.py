@@ -65,6 +65,8 @@ def find_answering_run(history: History, at: float) -> Run | None:
 
 
 def list_unseen_runs(history: History) -> Violations:
+    """On KIRA and DCL, a maintenance leaves a node that others supervise to its operator."""
+    holds_node_down = history.driver == "process" or history.chain not in ("kira", "dcl")
     for status in history.statuses:
         at, answer = status.at, status.answer
         run = find_answering_run(history, at)
@@ -74,7 +76,7 @@ def list_unseen_runs(history: History) -> Violations:
         if CALLED_STOPPED.search(answer["headline"]):
             yield Violation(at, "calls a node stopped that answers", answer["headline"], excuses)
         level = "warning" if history.chain == "sentry" else "critical"
-        if run.by == Actor.OLD_UNIT and not has_level(status, level):
+        if holds_node_down and run.by == Actor.OLD_UNIT and not has_level(status, level):
             yield Violation(at, "no alarm while the old unit runs the node", excuses=excuses)
 
 
