@@ -281,6 +281,11 @@ exec {program}.later "$@"
         poll((self.dcl / "starts").exists, "it begins")
         time.sleep(25)
         self.assertEqual(len((self.dcl / "starts").read_text().split()), 1, self.agent.tail())
+        os.kill(int((self.dcl / "starts").read_text()), signal.SIGKILL)
+        poll(lambda: len((self.dcl / "starts").read_text().split()) == 2, "it begins again")
+        self.agent.until(lambda status: status["evidence"]["code"] == "migration" and
+                         "does not work" not in str(status), "that is called a migration")
+        self.assertIn("migrating the data", self.agent.command("reboot")[1])
         (self.dcl / "converted").touch()
         self.runs("v1.6.0")
 

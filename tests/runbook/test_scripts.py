@@ -8,6 +8,7 @@ SCRIPTS = {
     "runbook_care": "tests.runbook.play care",
     "runbook_follower": "tests.runbook.play follower",
     "runbook_network": "tests.runbook.play network",
+    "runbook_outage": "tests.runbook.play outage",
     "runbook_upgrade": "tests.runbook.play upgrade",
     "runbook_validator": "tests.runbook.play validator",
 }

@@ -1,0 +1,67 @@
+"""Scenes for an outage as a whole: its repair, a node that starts or keeps dying, and a spare."""
+from __future__ import annotations
+
+import signal
+
+from tests.runbook.world import Acts, World, scene
+from tests.support.spare import Spare
+
+
+def delay_starts(world: World, line: str) -> None:
+    """Lets the node's binary run this shell line before each start."""
+    program = world.program_of(0)
+    before, _, after = program.read_text().partition("\nexec ")
+    program.write_text(f'{before}\n[ "$1" != start ] || {line}\nexec {after}')
+
+
+@scene("report_starting_node", says="its node is starting", chains=("cosmos", "kira"))
+def first_start(world: World) -> None:
+    """The agent starts its node for the first time, and has no other source of blocks."""
+    world.devnet()
+    settings = world.in_its_hands()
+    delay_starts(world, "sleep 20")
+    world.agent(0, {**settings, "chain.others": None}).start()
+
+
+@scene("concerns_add_standing_outage", says="nothing shows yet that this is over",
+       chains=("cosmos",))
+def paused_in_an_outage(world: World) -> None:
+    """The node hangs, and the operator begins a maintenance after status has shown that."""
+    world.devnet()
+    agent = world.ready(0, world.in_its_hands())
+    world.signal(0, signal.SIGSTOP)
+    world.wait_for("neither answers nor signs", 90)
+    agent.command("pause", "--force", "--reason", "a look", "--wait")
+
+
+@scene("report_node_in_repair", "was not working when the work on it began")
+def paused_just_after_a_crash(world: World) -> Acts:
+    """The validator leaves the set before its dead node has been reported."""
+    net = world.devnet()
+    agent = world.ready()
+    net.node("kill", 0)
+    agent.until(lambda status: not status["node"]["answers"], "the agent misses the node")
+    agent.command("pause", "--force", "--reason", "a look", "--expected", "1h", "--wait")
+    return {"start it": lambda: net.node("start", 0)}
+
+
+@scene("check_repeated_exits", "goes down again and again", informs=True, chains=("cosmos",))
+def killed_again_and_again(world: World) -> None:
+    """The node returns at once each time, and signs."""
+    net = world.devnet()
+    world.ready(0, world.in_its_hands())
+    for _ in range(3):
+        net.next_blocks(20, 1)
+        world.signal(0, signal.SIGKILL)
+
+
+@scene("report_silent_spare", "no node has been seen to sign", chains=("cosmos",))
+def spare_has_died(world: World) -> None:
+    """A spare signs during a long maintenance, and then dies."""
+    net = world.devnet()
+    agent = world.ready(0, world.in_its_hands())
+    agent.command("pause", "--force", "--reason", "the spare signs", "--expected", "1h", "--wait")
+    spare = world.stack.enter_context(Spare(net))
+    spare.start()
+    world.wait_for("its key signs elsewhere", 90)
+    spare.stop()
