@@ -46,6 +46,7 @@ add_custom_command(
 
 add_library(stagger_node STATIC
     agent/agent.c
+    agent/backups.c
     agent/blind.c
     agent/blocks.c
     agent/chain.c
@@ -91,6 +92,7 @@ add_library(stagger_node STATIC
     backup/copy.c
     backup/facts.c
     backup/folder.c
+    backup/held_room.c
     backup/linked_program.c
     backup/outside.c
     backup/reserve.c
@@ -103,6 +105,7 @@ add_library(stagger_node STATIC
     backup/swap_step.c
     backup/tidy.c
     backup/tree.c
+    backup/tree_changes.c
     backup/tree_compare.c
     backup/version_copy.c
     base/argv.c
@@ -293,6 +296,7 @@ add_library(stagger_node STATIC
     feed/kept.c
     feed/map.c
     feed/observer.c
+    feed/past.c
     feed/range.c
     feed/replay.c
     feed/set.c
@@ -497,6 +501,7 @@ add_library(stagger_node STATIC
     status/concern_stopped.c
     status/concern_upgrade.c
     status/concern_validator.c
+    status/draw_wait.c
     status/estimate.c
     status/follower.c
     status/jail.c
