@@ -151,8 +151,6 @@ static bool was_replaced_by_hand(const struct life *life, const struct life_sigh
  * operator has asked for is carried out. So is one that only undoes a failed installation, for a version that the agent can name. */
 static enum life_event judge_rollback(const struct life *life, const struct life_sight *sight)
 {
-    if (life->stage == LIFE_RETURNING && was_replaced_by_hand(life, sight))
-        return LIFE_REPLACED_BY_HAND; /* it might be of a later era, of which the agent has seen nothing */
     bool is_automatic =
         life->stage == LIFE_ON_TRIAL && sight->has_turn_failed && !life->wants_return;
     bool might_cross = is_automatic && (life->has_started || !*sight->previous) &&
@@ -169,6 +167,8 @@ enum life_event life_judge_request(const struct life *life, const struct life_si
         return judge_stop(life, sight);
     if (asked == STEP_REINIT)
         return judge_install(life, sight);
+    if (life->stage == LIFE_RETURNING && was_replaced_by_hand(life, sight))
+        return LIFE_REPLACED_BY_HAND;
     return asked == STEP_RESTORE ? judge_rollback(life, sight) : LIFE_START;
 }
 
@@ -185,14 +185,16 @@ enum life_event life_judge_success(const struct life *life, const struct life_si
     return step == STEP_REINIT && life_keeps_previous(life) ? LIFE_IS_INSTALLED : LIFE_NO_EVENT;
 }
 
-/* Returns whether a person has replaced the version on trial in a maintenance. At an upgrade's height that ends no trial, since the
- * trial bars a rollback. */
+/* Returns whether a person has replaced the version on trial: by its content, or in a maintenance
+ * by its name. At an upgrade's height that ends no trial, since the trial bars a rollback. */
 static bool is_trial_taken_over(const struct life *life, const struct life_sight *sight)
 {
     bool has_changed =
         *life->version && *life->seen.name && strcmp(life->seen.name, sight->installed) != 0;
-    return life->stage == LIFE_ON_TRIAL && sight->is_in_maintenance && has_changed &&
-           !sight->has_reached_upgrade && was_replaced_by_hand(life, sight);
+    if (life->stage != LIFE_ON_TRIAL || sight->has_reached_upgrade)
+        return false;
+    return sight->is_content_replaced ||
+           (sight->is_in_maintenance && has_changed && was_replaced_by_hand(life, sight));
 }
 
 enum life_event life_judge_rest(const struct life *life, const struct life_sight *sight)
@@ -445,48 +447,88 @@ static void drop_switch(struct life *life, const struct life_sight *sight)
 /* --- the table --- */
 
 const struct life_row life_table[] = {
-    {ANY, LIFE_STOP_FOR_WORK, STAYS, STEP_STOP, NULL},
-    {PROVEN, LIFE_STOP_FOR_CHANGE, LIFE_REQUESTED, STEP_STOP, NULL},
-    {FINAL | CHANGING, LIFE_STOP_FOR_CHANGE, STAYS, STEP_STOP, NULL},
-    {FINAL | ON_TRIAL, LIFE_STOP_FOR_SUCCESSOR, LIFE_REQUESTED, STEP_STOP, keep_patch},
-    {ON_TRIAL, LIFE_STOP_FOR_REPLACEMENT, STAYS, STEP_STOP, NULL},
-    {PROVEN | REQUESTED | ON_TRIAL, LIFE_INSTALL, LIFE_ON_TRIAL, STEP_REINIT, name_version},
-    {FINAL, LIFE_INSTALL, STAYS, STEP_REINIT, NULL},
-    {ON_TRIAL, LIFE_INSTALL_ON_OLDER_DATA, LIFE_RETURNING, STEP_REINIT, give_up_trial},
-    {RETURNING, LIFE_INSTALL_ON_OLDER_DATA, STAYS, STEP_REINIT, NULL},
-    {ANY, LIFE_TAKE_WAY_BACK, LIFE_RETURNING, STEP_REINIT, take_way_back},
-    {ANY, LIFE_TAKE_UNNAMED_WAY_BACK, LIFE_RETURNING, STEP_RESTORE, take_way_back},
-    {ON_TRIAL, LIFE_GIVE_UP, LIFE_RETURNING, STEP_RESTORE, give_up_trial},
-    {PROVEN | REQUESTED | RETURNING, LIFE_GIVE_UP, LIFE_RETURNING, STEP_RESTORE, NULL},
-    {ANY, LIFE_GIVE_UP_TOO_LATE, STAYS, STEP_START, NULL},
-    {RETURNING, LIFE_REPLACED_BY_HAND, LIFE_PROVEN, STEP_START, close_way_back},
-    {PROVEN | FINAL | REQUESTED, LIFE_START, STAYS, STEP_START, NULL},
-    {ON_TRIAL, LIFE_START, STAYS, STEP_START, note_start},
-    {RETURNING, LIFE_START, STAYS, STEP_RESTORE, NULL},
-    {ON_TRIAL, LIFE_IS_INSTALLED, STAYS, STEP_NONE, note_installed},
-    {RETURNING, LIFE_IS_INSTALLED, LIFE_ON_TRIAL, STEP_NONE, name_version},
-    {RETURNING, LIFE_PREVIOUS_IS_BACK, LIFE_PROVEN, STEP_NONE, end_way_back},
-    {REQUESTED, LIFE_TURN_ENDS, LIFE_PROVEN, STEP_NONE, NULL},
-    {ON_TRIAL, LIFE_PASSES, LIFE_PROVEN, STEP_NONE, keep_patch},
-    {RETURNING, LIFE_RESTORED_BY_HAND, LIFE_PROVEN, STEP_NONE, NULL},
-    {RETURNING, LIFE_ROLLBACK_IS_DROPPED, LIFE_ON_TRIAL, STEP_NONE, NULL},
-    {PROVEN, LIFE_IS_SEEN, STAYS, STEP_NONE, note_seen},
-    {PROVEN | ON_TRIAL, LIFE_INSTALLED_BY_HAND, LIFE_PROVEN, STEP_NONE, keep_own_version},
-    {CHANGING, LIFE_OVERTAKEN, LIFE_PROVEN, STEP_NONE, NULL},
-    {PROVEN | CHANGING, LIFE_UPGRADE_IS_NEEDED, STAYS, STEP_NONE, note_upgrade},
-    {FINAL, LIFE_UPGRADE_IS_NEEDED, LIFE_PROVEN, STEP_NONE, note_upgrade},
-    {ANY, LIFE_VERSION_IS_BROUGHT, LIFE_FINAL, STEP_NONE, begin_switch},
-    {ANY, LIFE_STOP_FOR_UPGRADE, LIFE_FINAL, STEP_STOP, begin_switch},
-    {ANY, LIFE_SWITCH, LIFE_FINAL, STEP_REINIT, begin_upgrade_install},
-    {ANY, LIFE_UPGRADE_IS_INSTALLED, LIFE_FINAL, STEP_NONE, finish_upgrade_install},
-    {PROVEN | FINAL, LIFE_UPGRADE_IS_FOUND, LIFE_FINAL, STEP_NONE, adopt_upgrade},
-    {CHANGING, LIFE_UPGRADE_IS_FOUND, STAYS, STEP_NONE, adopt_upgrade},
-    {FINAL, LIFE_HAS_STARTED, STAYS, STEP_NONE, note_start},
-    {PROVEN | FINAL, LIFE_UPGRADE_IS_OVER, LIFE_PROVEN, STEP_NONE, adopt_upgrade},
-    {CHANGING, LIFE_UPGRADE_IS_OVER, STAYS, STEP_NONE, adopt_upgrade},
-    {ANY, LIFE_SWITCH_IS_DROPPED, LIFE_PROVEN, STEP_NONE, drop_switch},
-    {ANY, LIFE_LAUNCH, LIFE_PROVEN, STEP_REINIT, close_way_back},
-    {ANY, LIFE_NO_EVENT, STAYS, STEP_NONE, NULL},
+    {ANY, LIFE_STOP_FOR_WORK, STAYS, STEP_STOP, NULL,
+     "a maintenance changes no version, so whatever was in progress continues after it"},
+    {PROVEN, LIFE_STOP_FOR_CHANGE, LIFE_REQUESTED, STEP_STOP, NULL,
+     "from this stop on, missed blocks count against the change"},
+    {FINAL | CHANGING, LIFE_STOP_FOR_CHANGE, STAYS, STEP_STOP, NULL,
+     "the change in progress keeps its previous version and its budget"},
+    {FINAL | ON_TRIAL, LIFE_STOP_FOR_SUCCESSOR, LIFE_REQUESTED, STEP_STOP, keep_patch,
+     "the version that runs is the best one to return to, so a new change begins from it"},
+    {ON_TRIAL, LIFE_STOP_FOR_REPLACEMENT, STAYS, STEP_STOP, NULL,
+     "an unproven version is nothing to return to, so its predecessor is kept"},
+    {PROVEN | REQUESTED | ON_TRIAL, LIFE_INSTALL, LIFE_ON_TRIAL, STEP_REINIT, name_version,
+     "the trial begins before the installation, since half of one has to be undone too"},
+    {FINAL, LIFE_INSTALL, STAYS, STEP_REINIT, NULL,
+     "a restart must not open a way back from an upgrade's version"},
+    {ON_TRIAL, LIFE_INSTALL_ON_OLDER_DATA, LIFE_RETURNING, STEP_REINIT, give_up_trial,
+     "the next version must not get data that the failed one has written"},
+    {RETURNING, LIFE_INSTALL_ON_OLDER_DATA, STAYS, STEP_REINIT, NULL,
+     "the older data are still owed, whichever version follows"},
+    {ANY, LIFE_TAKE_WAY_BACK, LIFE_RETURNING, STEP_REINIT, take_way_back,
+     "the operator wants the previous version together with its data"},
+    {ANY, LIFE_TAKE_UNNAMED_WAY_BACK, LIFE_RETURNING, STEP_RESTORE, take_way_back,
+     "no name leads to the previous version, so only a restore brings it back"},
+    {ON_TRIAL, LIFE_GIVE_UP, LIFE_RETURNING, STEP_RESTORE, give_up_trial,
+     "the decision is stored first, so that the version does not start again after a kill"},
+    {PROVEN | REQUESTED | RETURNING, LIFE_GIVE_UP, LIFE_RETURNING, STEP_RESTORE, NULL,
+     "a restore can be repeated, and no version is on trial that it would give up"},
+    {ANY, LIFE_GIVE_UP_TOO_LATE, STAYS, STEP_START, NULL,
+     "the previous version cannot follow the chain beyond an upgrade"},
+    {RETURNING, LIFE_REPLACED_BY_HAND, LIFE_PROVEN, STEP_START, close_way_back,
+     "a person's version stays, and might be of an era that the agent has not seen"},
+    {PROVEN | FINAL | REQUESTED, LIFE_START, STAYS, STEP_START, NULL,
+     "no version is on trial or given up, so the node starts as it is"},
+    {ON_TRIAL, LIFE_START, STAYS, STEP_START, note_start,
+     "from now on, the version can have changed the data"},
+    {RETURNING, LIFE_START, STAYS, STEP_RESTORE, NULL,
+     "a version that is given up never starts again (L1)"},
+    {ON_TRIAL, LIFE_IS_INSTALLED, STAYS, STEP_NONE, note_installed,
+     "being installed proves nothing yet"},
+    {RETURNING, LIFE_IS_INSTALLED, LIFE_ON_TRIAL, STEP_NONE, name_version,
+     "the older data are back, and the further version has to prove itself on them"},
+    {RETURNING, LIFE_PREVIOUS_IS_BACK, LIFE_PROVEN, STEP_NONE, end_way_back,
+     "the previous version has worked before, and needs no trial"},
+    {REQUESTED, LIFE_TURN_ENDS, LIFE_PROVEN, STEP_NONE, NULL,
+     "nothing was installed, so there is nothing to judge or undo"},
+    {ON_TRIAL, LIFE_PASSES, LIFE_PROVEN, STEP_NONE, keep_patch,
+     "the version has shown that it works, and only the operator can undo it now"},
+    {RETURNING, LIFE_RESTORED_BY_HAND, LIFE_PROVEN, STEP_NONE, NULL,
+     "a restore would replace the data that the operator has chosen"},
+    {RETURNING, LIFE_ROLLBACK_IS_DROPPED, LIFE_ON_TRIAL, STEP_NONE, NULL,
+     "the version that runs is still unproven, and is judged again"},
+    {PROVEN, LIFE_IS_SEEN, STAYS, STEP_NONE, note_seen,
+     "a later change by hand shows only against what ran before"},
+    {PROVEN | ON_TRIAL, LIFE_INSTALLED_BY_HAND, LIFE_PROVEN, STEP_NONE, keep_own_version,
+     "the agent undoes only what it has installed itself"},
+    {CHANGING, LIFE_OVERTAKEN, LIFE_PROVEN, STEP_NONE, NULL,
+     "no rollback is possible any more, so a trial would decide nothing"},
+    {PROVEN | CHANGING, LIFE_UPGRADE_IS_NEEDED, STAYS, STEP_NONE, note_upgrade,
+     "the need must outlast the agent, and nothing has been stopped for it yet"},
+    {FINAL, LIFE_UPGRADE_IS_NEEDED, LIFE_PROVEN, STEP_NONE, note_upgrade,
+     "a version that has come to the next upgrade has done its work"},
+    {ANY, LIFE_VERSION_IS_BROUGHT, LIFE_FINAL, STEP_NONE, begin_switch,
+     "the upgrade owes the node an installation, even after a kill (L3)"},
+    {ANY, LIFE_STOP_FOR_UPGRADE, LIFE_FINAL, STEP_STOP, begin_switch,
+     "the chain needs the new version, whatever change was in progress (L2)"},
+    {ANY, LIFE_SWITCH, LIFE_FINAL, STEP_REINIT, begin_upgrade_install,
+     "it is stored first, so that a repeated switch keeps its first backup (L4)"},
+    {ANY, LIFE_UPGRADE_IS_INSTALLED, LIFE_FINAL, STEP_NONE, finish_upgrade_install,
+     "the version is still owed a start, and has not worked yet"},
+    {PROVEN | FINAL, LIFE_UPGRADE_IS_FOUND, LIFE_FINAL, STEP_NONE, adopt_upgrade,
+     "it needs no installation, but has not been seen to work"},
+    {CHANGING, LIFE_UPGRADE_IS_FOUND, STAYS, STEP_NONE, adopt_upgrade,
+     "the turn's change has installed it or has met it, and ends by its own rules"},
+    {FINAL, LIFE_HAS_STARTED, STAYS, STEP_NONE, note_start, "the switch owes no further start"},
+    {PROVEN | FINAL, LIFE_UPGRADE_IS_OVER, LIFE_PROVEN, STEP_NONE, adopt_upgrade,
+     "the node has got beyond the upgrade"},
+    {CHANGING, LIFE_UPGRADE_IS_OVER, STAYS, STEP_NONE, adopt_upgrade,
+     "the upgrade needs nothing more, but the turn's change is not decided yet"},
+    {ANY, LIFE_SWITCH_IS_DROPPED, LIFE_PROVEN, STEP_NONE, drop_switch,
+     "the chain continues without the upgrade, so no installation is owed"},
+    {ANY, LIFE_LAUNCH, LIFE_PROVEN, STEP_REINIT, close_way_back,
+     "the whole network judges this version, and no host returns from it alone"},
+    {ANY, LIFE_NO_EVENT, STAYS, STEP_NONE, NULL, "nothing has happened"},
 };
 
 struct life_row life_find_row(enum life_stage stage, enum life_event event)

@@ -1,4 +1,5 @@
-/* The life of a version. One table decides each of its steps, and this file each rollback; HOST.md prints that table.
+/* The life of a version. One table decides each of its steps; HOST.md prints it. Whether a version
+ * has failed is decided in verdict.h and change.h, and here what follows from that.
  *
  *              stop               install              give up
  *     PROVEN --------> REQUESTED ---------> ON_TRIAL ----------> RETURNING
@@ -113,6 +114,8 @@ struct life_sight {
     bool has_chain_halted;
     bool has_reached_upgrade; /* the chain is at an upgrade's height, or beyond it */
     bool was_upgrade_due; /* its plan still stood at that height, or the node has halted there */
+    /* The node was started with files that are neither the trial's nor the previous version's. */
+    bool is_content_replaced;
 };
 
 enum life_event {
@@ -189,6 +192,7 @@ struct life_row {
     enum coord_step_kind step;
     /* Makes the other changes to the record. It can be NULL. */
     void (*note)(struct life *life, const struct life_sight *sight);
+    const char *reason; /* why the event leads there */
 };
 
 /* The table. It ends with a row for LIFE_NO_EVENT, which changes nothing. */

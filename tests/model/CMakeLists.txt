@@ -20,7 +20,8 @@ stagger_fast_executable(owner_search owner_search.c stagger_coord)
 add_dependencies(first owner_search)
 stagger_command(test_owner_search unit 120 owner_search)
 
-stagger_fast_executable(life_search "life_search.c;life_host.c;life_placing.c" stagger_coord)
+stagger_fast_executable(life_search "life_search.c;life_host.c;life_detours.c;life_placing.c"
+    stagger_coord)
 add_dependencies(first life_search)
 stagger_command(test_life_search unit 120 life_search)
 

@@ -33,14 +33,15 @@ struct life_sight look(const struct host *host)
         .leads_back = *previous && host->previous != host->installed,
         .runs_commands = driver->runs_commands,
         .has_restore_command = driver->runs_commands,
-        .upgrade.plan = {"v4", HEIGHT},
+        .upgrade.plan = {"v4", HEIGHT + has_happened(host, NEXT_UPGRADE_IS_NEEDED)},
         .is_previous_installed = !*previous || host->previous == host->installed,
         .is_version_installed = strcmp(host->record.life.version, installed) == 0,
         .is_reboot = host->is_reboot,
         .has_turn_failed = host->has_turn_failed,
         .is_turn_offline = host->turn_step != STEP_NONE,
         .works = host->runs,
-        .has_passed = true,
+        .has_passed = !host->is_in_maintenance,
+        .is_in_maintenance = host->is_in_maintenance,
         .content = host->runs ? host->installed : 0,
         .era = host->record.requests.era,
         .has_reached_upgrade =
@@ -50,6 +51,7 @@ struct life_sight look(const struct host *host)
 void take_event(struct host *host, enum life_event event)
 {
     const struct life_sight sight = look(host);
+    note_row(host->record.life.stage, event);
     life_take_event(&host->record.life, &sight, event);
 }
 
@@ -63,6 +65,7 @@ void bring_version(struct host *host, enum version named)
 {
     struct life_sight sight = look(host);
     sight.upgrade.named = names[named];
+    note_row(host->record.life.stage, LIFE_VERSION_IS_BROUGHT);
     life_take_event(&host->record.life, &sight, LIFE_VERSION_IS_BROUGHT);
 }
 
@@ -93,13 +96,15 @@ static void begin_step(struct host *host)
     bool was_on_trial = life->stage == LIFE_ON_TRIAL, installs = doing->step == OWNER_INSTALL;
     if (installs && doing->cause == CAUSE_HEIGHT)
         aim_at_upgrade(host);
+    if (installs && doing->cause == CAUSE_LADDER)
+        host->target = UPGRADE;
     require(!installs || host->target != PATCH || host->has_begun_install ||
                 !has_happened(host, PLAN_IS_WITHDRAWN),
             "plan-owns-request");
     host->has_begun_install |= installs;
     take_event(host, doing->event);
     /* Data that have reached the height are needed by the upgrade. */
-    if (doing->cause == CAUSE_HEIGHT)
+    if (owner_is_upgrade(doing))
         host->given_up = NO_VERSION;
     if (life->stage == LIFE_RETURNING && host->previous && host->installed != host->previous &&
         (was_on_trial || life_takes_way_back(doing->event)))
@@ -112,6 +117,10 @@ static struct owner_sight show_to_owner(const struct host *host, bool is_retry_d
                                 .is_back = host->runs,
                                 .is_retry_due = is_retry_due && !host->driver->keeps_node_up,
                                 .is_turn_running = true,
+                                .is_in_maintenance = host->is_in_maintenance,
+                                .ladder = host->ladder_goal == WANT_NOTHING ? OWNER_LADDER_AWAY
+                                                                            : OWNER_LADDER_HOLDS,
+                                .has_attempts_version = host->installed == UPGRADE,
                                 .is_turn_away = host->turn_step != STEP_NONE,
                                 .turn_step = host->turn_step,
                                 .versions = look(host)};
@@ -120,7 +129,8 @@ static struct owner_sight show_to_owner(const struct host *host, bool is_retry_d
 void decide(struct host *host, bool is_retry_due)
 {
     const struct life *life = &host->record.life;
-    if (life->stage == LIFE_PROVEN && host->record.doing.step == OWNER_NO_STEP)
+    bool is_at_work = host->is_in_maintenance && host->turn_step == STEP_NONE;
+    if ((life->stage == LIFE_PROVEN || is_at_work) && host->record.doing.step == OWNER_NO_STEP)
         take_rest(host);
     end_withdrawn_request(host);
     const struct owner_sight sight = show_to_owner(host, is_retry_due);
@@ -136,6 +146,7 @@ enum owner_goal find_upgrade_goal(const struct host *host)
 {
     const struct life *life = &host->record.life;
     bool stands = has_happened(host, HEIGHT_COMES) && !life->is_upgraded &&
+                  !has_happened(host, UPGRADE_IS_SKIPPED) &&
                   (host->runs || host->turn_step != STEP_NONE);
     if (stands || life_owes_install(life))
         return WANT_SWITCH;
@@ -152,6 +163,7 @@ void ask_again(struct host *host)
         take_event(host, LIFE_UPGRADE_IS_FOUND);
     if (host->turn_step != STEP_NONE)
         owner_ask(&host->record, CAUSE_TURN, owner_goal_for_step(host->turn_step));
+    owner_ask(&host->record, CAUSE_LADDER, host->ladder_goal);
     owner_ask(&host->record, CAUSE_HEIGHT, find_upgrade_goal(host));
 }
 
@@ -219,7 +231,7 @@ void run_step(struct host *host)
         !life->wants_return)
         host->previous = host->backup = NO_VERSION;
     if (doing->step == OWNER_INSTALL)
-        install_version(host, host->target, doing->cause == CAUSE_HEIGHT);
+        install_version(host, host->target, owner_is_upgrade(doing));
     if (doing->step == OWNER_RESTORE && host->previous)
         install_version(host, host->previous, false);
     /* The operator's command undoes the latest installation, whatever the agent remembers. */
@@ -239,10 +251,14 @@ void end_step(struct host *host, bool ok)
         take_event(
             host, life_judge_success(&host->record.life, &sight, owner_get_driver_step(done.step)));
     }
-    if (!owner_end_step(&host->record, ok) || !ok || done.cause != CAUSE_TURN)
+    if (!owner_end_step(&host->record, ok) || !ok)
+        return;
+    if (done.cause == CAUSE_LADDER)
+        host->ladder_goal = done.goal == WANT_STOP ? WANT_LAUNCH : WANT_NOTHING;
+    if (done.cause != CAUSE_TURN)
         return;
     (void)change_ended(&change, true, CHANGE_NO_WAY_BACK);
-    host->turn_step = change.step;
+    host->turn_step = host->is_in_maintenance ? STEP_NONE : change.step;
     host->is_reboot &= done.goal != WANT_INSTALL;
     if (done.event == LIFE_GIVE_UP_TOO_LATE && life_is_changing(&host->record.life))
         take_event(host, LIFE_OVERTAKEN);
@@ -253,4 +269,5 @@ void kill_agent(struct host *host)
     memset(host->record.wanted, 0, sizeof host->record.wanted);
     host->record.doing = (struct owner_change){.cause = CAUSE_NONE};
     host->record.failed_starts = 0;
+    host->record.is_stopped = false;
 }

@@ -2,7 +2,8 @@
  * step can fail, and the agent can be killed before it, or after its work and before that is recorded. From each state the search also
  * lets the accidents stop, and checks that the node comes to run a proven version.
  *
- * Each world has a part of the events, and is searched with a host for each of the four drivers. */
+ * Each world has a part of the events, and is searched with a host for each of the four drivers.
+ * The search also fails if no world reaches a row of the table. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -34,6 +35,20 @@ static const char *const event_names[EVENT_COUNT] = {
     [FILE_IS_BROUGHT] = "a patch is requested with its file",
     [BROKEN_FILE_IS_BROUGHT] = "a patch is requested with a broken file",
     [SOURCE_GETS_STUCK] = "the node in chain.others gets stuck",
+    [MAINTENANCE_BEGINS] = "a maintenance begins",
+    [PERSON_RESTORES] = "a person restores the previous version",
+    [PERSON_REPLACES_FAILED] = "a person replaces the version that is given up",
+    [PERSON_REPLACES_PATCH] = "a person replaces the version on trial, and starts his own",
+    [FIX_REPLACES_ROLLBACK] = "a further version is requested during the rollback",
+    [TURN_DROPS_ROLLBACK] = "the turn drops its rollback, since the node runs",
+    [TURN_IS_REQUESTED] = "a restart in a turn is requested",
+    [HALT_COMES] = "the ladder takes the node for a halt",
+    [NODE_LOGS_UPGRADE] = "only the node's log shows that it needs the upgrade",
+    [NEXT_UPGRADE_IS_NEEDED] = "the upgrade's version halts for the next one",
+    [UPGRADE_IS_SKIPPED] = "the network skips the upgrade",
+    [SUPERVISOR_SWITCHES] = "cosmovisor installs the upgrade's version",
+    [NODE_IS_FOUND_PAST_HEIGHT] = "the node has passed the height without the agent",
+    [MAINTENANCE_ENDS] = "the maintenance ends",
     [TRIAL_FAILS] = "the version on trial hangs, and is judged",
     [TURN_FORGETS_ROLLBACK] = "the turn asks for a start in place of its rollback",
     [STEP_FAILS] = "the step fails",
@@ -46,7 +61,7 @@ static const char *const event_names[EVENT_COUNT] = {
 
 #define ALWAYS ((BIT(CALM_COUNT) - 1) | ~(BIT(TRIAL_FAILS) - 1))
 
-static const uint32_t worlds[] = {
+static const uint64_t worlds[] = {
     /* Patches meet an upgrade. */
     ALWAYS | BIT(PATCH_IS_REQUESTED) | BIT(FIX_IS_REQUESTED) | BIT(ROLLBACK_IS_REQUESTED) |
         BIT(HEIGHT_COMES),
@@ -61,6 +76,19 @@ static const uint32_t worlds[] = {
     /* A patch comes with its file, and is tried next to a source that is stuck. */
     ALWAYS | BIT(FILE_IS_BROUGHT) | BIT(BROKEN_FILE_IS_BROUGHT) | BIT(SOURCE_GETS_STUCK) |
         BIT(HEIGHT_COMES),
+    /* A maintenance interrupts a patch, and a person changes the version. */
+    ALWAYS | BIT(PATCH_IS_REQUESTED) | BIT(MAINTENANCE_BEGINS) | BIT(PERSON_RESTORES) |
+        BIT(PERSON_REPLACES_FAILED) | BIT(PERSON_REPLACES_PATCH),
+    /* A version follows a restart, and its rollback is dropped. */
+    ALWAYS | BIT(TURN_IS_REQUESTED) | BIT(FIX_IS_REQUESTED) | BIT(TURN_DROPS_ROLLBACK),
+    /* A further version or the ladder overtakes a patch. */
+    ALWAYS | BIT(PATCH_IS_REQUESTED) | BIT(FIX_REPLACES_ROLLBACK) | BIT(HALT_COMES),
+    /* A switch is dropped, or is not the agent's. */
+    ALWAYS | BIT(PATCH_IS_REQUESTED) | BIT(HEIGHT_COMES) | BIT(UPGRADE_IS_SKIPPED) |
+        BIT(SUPERVISOR_SWITCHES) | BIT(NODE_IS_FOUND_PAST_HEIGHT),
+    /* A restart or the next upgrade comes before an upgrade's version has signed. */
+    ALWAYS | BIT(HEIGHT_COMES) | BIT(NODE_LOGS_UPGRADE) | BIT(TURN_IS_REQUESTED) |
+        BIT(NEXT_UPGRADE_IS_NEEDED),
 };
 
 static const struct driver drivers[] = {{"process", true, false, true},
@@ -83,6 +111,32 @@ void require(bool holds, const char *invariant)
     exit(1);
 }
 
+/* --- the rows of the table --- */
+
+static uint32_t reached_stages[LIFE_EVENT_COUNT]; /* a bit for each */
+
+void note_row(enum life_stage stage, enum life_event event)
+{
+    reached_stages[event] |= 1U << stage;
+}
+
+/* Prints each row that was never reached or has no reason, and returns whether there is none. */
+static bool check_rows(void)
+{
+    unsigned rows = 0, good = 0;
+    for (const struct life_row *row = life_table; row->event != LIFE_NO_EVENT; row++) {
+        rows++;
+        if (!row->reason)
+            printf("row %u has no reason\n", rows);
+        else if (!(reached_stages[row->event] & row->stages))
+            printf("row %u is never reached: %s\n", rows, row->reason);
+        else
+            good++;
+    }
+    printf("%u of %u rows\n", good, rows);
+    return good == rows;
+}
+
 /* --- events --- */
 
 static bool is_plan_queued(const struct host *host)
@@ -95,21 +149,26 @@ static bool is_plan_queued(const struct host *host)
 static bool has_work(const struct host *host)
 {
     bool repeats_start = host->record.owes_start && !host->driver->keeps_node_up;
-    return host->turn_step != STEP_NONE || find_upgrade_goal(host) != WANT_NOTHING || repeats_start;
+    return host->turn_step != STEP_NONE || find_upgrade_goal(host) != WANT_NOTHING ||
+           repeats_start || host->ladder_goal != WANT_NOTHING;
 }
 
 static bool is_node_idle(const struct host *host)
 {
-    return host->record.doing.step == OWNER_NO_STEP && host->turn_step == STEP_NONE && host->runs;
+    return host->record.doing.step == OWNER_NO_STEP && host->turn_step == STEP_NONE && host->runs &&
+           host->ladder_goal == WANT_NOTHING;
 }
 
 bool can_take_request(const struct host *host)
 {
-    return is_node_idle(host) && !has_happened(host, HEIGHT_COMES);
+    return is_node_idle(host) && !has_happened(host, HEIGHT_COMES) &&
+           !has_happened(host, HALT_COMES);
 }
 
 static bool is_possible(const struct host *host, enum event event)
 {
+    if (is_detour(event))
+        return is_detour_possible(host, event);
     const struct life *life = &host->record.life;
     bool is_busy = host->record.doing.step != OWNER_NO_STEP;
     const struct placer *placer = &host->placer;
@@ -213,7 +272,7 @@ static void apply_command(struct host *host, enum event event)
 static void apply_event(struct host *host, enum event event)
 {
     path[depth++] = event;
-    host->happened |= (uint32_t)(event >= CALM_COUNT && event < TRIAL_FAILS) << event;
+    host->happened |= (uint64_t)(event >= CALM_COUNT && event < TRIAL_FAILS) << event;
     host->accidents += event >= TRIAL_FAILS;
     if (event == AGENT_IS_KILLED_AFTER_WORK)
         run_step(host);
@@ -221,6 +280,8 @@ static void apply_event(struct host *host, enum event event)
         check_that_hang_is_not_excused(host);
     if (is_placing_event(event)) {
         apply_placing_event(host, event);
+    } else if (is_detour(event)) {
+        apply_detour(host, event);
     } else if (event == STEP_SUCCEEDS || event == STEP_FAILS) {
         end_step(host, event == STEP_SUCCEEDS);
     } else if (event == PARTS_ASK) {
@@ -261,7 +322,10 @@ static void check_that_life_ends(struct host host)
     require(host.runs, "converges");
     require(!host.is_overruled, "can-overrule");
     require(host.record.life.stage == LIFE_PROVEN, "requests-end");
-    require(host.is_upgraded == has_happened(&host, HEIGHT_COMES), "requests-end");
+    bool needs_upgrade =
+        has_happened(&host, HALT_COMES) ||
+        (has_happened(&host, HEIGHT_COMES) && !has_happened(&host, UPGRADE_IS_SKIPPED));
+    require(host.is_upgraded == needs_upgrade, "requests-end");
     depth = depth_before;
 }
 
@@ -293,6 +357,8 @@ static uint64_t hash_record(const struct owner_record *record)
                                *way->backup != '\0',
                                record->requests.list[0].stage,
                                record->owes_start,
+                               record->is_stopped,
+                               record->wanted[CAUSE_LADDER],
                                record->failed_starts,
                                record->wanted[CAUSE_TURN],
                                record->wanted[CAUSE_RESTART],
@@ -332,6 +398,8 @@ static bool remember(const struct host *host, uint32_t *count)
                                host->placer.is_placed,
                                host->placer.is_accepted,
                                host->upgrade_backups,
+                               host->is_in_maintenance,
+                               host->ladder_goal,
                                host->happened,
                                host->accidents};
     uint64_t hash = hash_fields(fields, sizeof fields / sizeof *fields);
@@ -379,5 +447,5 @@ int main(void)
         }
     }
     printf("%u states\n", (unsigned)count);
-    return 0;
+    return check_rows() ? 0 : 1;
 }

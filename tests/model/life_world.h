@@ -2,6 +2,7 @@
  *
  *     life_search.c     the events, and the search
  *     life_host.c       the agent and the driver
+ *     life_detours.c    maintenances, the ladder, and what others do to a version
  *     life_placing.c    a command that places the patch's file
  */
 #ifndef STAGGER_TESTS_MODEL_LIFE_WORLD_H
@@ -23,6 +24,7 @@ enum event {
     UPGRADE_WORKS,
     NODE_HALTS_AGAIN,
     PLACING_CONTINUES,
+    MAINTENANCE_ENDS,
     CALM_COUNT,
     /* These happen once. */
     PATCH_IS_REQUESTED = CALM_COUNT,
@@ -38,6 +40,20 @@ enum event {
     FILE_IS_BROUGHT,
     BROKEN_FILE_IS_BROUGHT,
     SOURCE_GETS_STUCK,
+    /* So do these detours. */
+    MAINTENANCE_BEGINS,
+    PERSON_RESTORES,
+    PERSON_REPLACES_FAILED,
+    PERSON_REPLACES_PATCH,
+    FIX_REPLACES_ROLLBACK,
+    TURN_DROPS_ROLLBACK,
+    TURN_IS_REQUESTED,
+    HALT_COMES,
+    NODE_LOGS_UPGRADE,
+    NEXT_UPGRADE_IS_NEEDED,
+    UPGRADE_IS_SKIPPED,
+    SUPERVISOR_SWITCHES,
+    NODE_IS_FOUND_PAST_HEIGHT,
     /* These are accidents. */
     TRIAL_FAILS,
     TURN_FORGETS_ROLLBACK,
@@ -51,7 +67,7 @@ enum event {
     EVENT_COUNT,
 };
 
-#define BIT(event) (1U << (event))
+#define BIT(event) (UINT64_C(1) << (event))
 
 struct driver {
     const char *name;
@@ -71,7 +87,7 @@ struct placer {
 
 struct host {
     const struct driver *driver;
-    uint32_t world;
+    uint64_t world;
     struct owner_record record;
     enum version installed, previous, target;
     enum version data, backup; /* the version that has last written them */
@@ -83,7 +99,10 @@ struct host {
     bool is_upgraded, is_overruled;
     struct placer placer;
     uint32_t upgrade_backups;
-    uint32_t happened, accidents;
+    bool is_in_maintenance;
+    enum owner_goal ladder_goal;
+    uint64_t happened;
+    uint32_t accidents;
 };
 
 static inline bool has_happened(const struct host *host, enum event event)
@@ -95,6 +114,8 @@ static inline bool has_happened(const struct host *host, enum event event)
 
 /* Prints the events so far and exits, unless the invariant holds. */
 void require(bool holds, const char *invariant);
+/* Notes that the search has reached the table's row for this event. */
+void note_row(enum life_stage stage, enum life_event event);
 bool can_take_request(const struct host *host);
 void request_turn(struct host *host, enum version target, bool takes_way_back, bool is_return);
 
@@ -116,6 +137,12 @@ void kill_agent(struct host *host);
 void check_that_hang_is_not_excused(const struct host *host);
 /* Checks that a foreign signature would end the node in this state, and that nothing else does. */
 void check_that_key_is_watched(const struct host *host);
+
+/* --- life_detours.c --- */
+
+bool is_detour(enum event event);
+bool is_detour_possible(const struct host *host, enum event event);
+void apply_detour(struct host *host, enum event event);
 
 /* --- life_placing.c --- */
 
