@@ -111,6 +111,7 @@ add_library(stagger_sim STATIC
     cosmos/too_heavy.c
     cosmos/world.c
     demo/child.c
+    demo/crash.c
     demo/demo.c
     demo/emergency.c
     demo/end.c

@@ -60,6 +60,7 @@ static void children_reap(struct demo *demo)
     int status;
     for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
         child_note(&demo->devnet, pid, status);
+        child_note(&demo->crash.status, pid, status);
         for (uint32_t i = 0; i < demo->count; i++) {
             child_note(&demo->nodes[i].agent, pid, status);
             child_note(&demo->nodes[i].key, pid, status);

@@ -75,18 +75,23 @@ static bool network_start(struct demo *demo)
     return demo_child_start(&demo->devnet, words, log, &demo->fault) || demo_fail(demo);
 }
 
-static bool agents_start(struct demo *demo)
+bool demo_start_agent(struct demo *demo, uint32_t validator)
 {
     char config[DEVNET_PATH_MAX], log[DEVNET_PATH_MAX];
     char *words[] = {"stagger", "run", "--config", config, NULL};
+    demo_file(demo, "agent", validator, "agent.conf", config);
+    demo_file(demo, "agent", validator, "log", log);
+    return demo_child_start(&demo->nodes[validator].agent, words, log, &demo->fault) ||
+           demo_fail(demo);
+}
+
+static bool agents_start(struct demo *demo)
+{
     if (!demo_place_agents(demo))
         return demo_fail(demo);
-    for (uint32_t i = 0; i < demo->count; i++) {
-        demo_file(demo, "agent", i, "agent.conf", config);
-        demo_file(demo, "agent", i, "log", log);
-        if (!demo_child_start(&demo->nodes[i].agent, words, log, &demo->fault))
-            return demo_fail(demo);
-    }
+    for (uint32_t i = 0; i < demo->count; i++)
+        if (!demo_start_agent(demo, i))
+            return false;
     demo->phase = DEMO_AGENTS;
     return true;
 }
@@ -148,8 +153,8 @@ static bool ask_all_to_patch(struct demo *demo)
 static void agents_step(struct demo *demo)
 {
     const bool *given = demo->options.given;
-    if (!given[DEMO_UPGRADE] && !given[DEMO_EMERGENCY] && judge_head(demo->judge) > 0 &&
-        do_all_nodes_answer(demo))
+    if (!given[DEMO_CRASH] && !given[DEMO_UPGRADE] && !given[DEMO_EMERGENCY] &&
+        judge_head(demo->judge) > 0 && do_all_nodes_answer(demo))
         (void)ask_all_to_patch(demo);
     if (!have_all_signed(demo) && !has_any_permit(demo))
         return;
@@ -158,6 +163,8 @@ static void agents_step(struct demo *demo)
         (void)demo_upgrade_begin(demo);
     else if (given[DEMO_EMERGENCY])
         demo_emergency_begin(demo);
+    else if (given[DEMO_CRASH])
+        demo_crash_begin(demo);
     else
         demo->phase = DEMO_ASKING;
 }
@@ -211,6 +218,8 @@ static void phase_step(struct demo *demo)
                                                    [DEMO_AGENTS] = agents_step,
                                                    [DEMO_ASKING] = asking_step,
                                                    [DEMO_TURNS] = turns_step,
+                                                   [DEMO_CRASHED] = demo_crash_await_refusal,
+                                                   [DEMO_RECOVERING] = demo_crash_await_turn,
                                                    [DEMO_AGREEING] = demo_emergency_agree,
                                                    [DEMO_CALLING] = demo_emergency_call,
                                                    [DEMO_VOTING] = demo_upgrade_vote,
@@ -300,7 +309,7 @@ static void limit_move(struct demo *demo, enum demo_phase before)
 
 static bool prepare(struct demo *demo)
 {
-    uint64_t quorum = demo->count * 2 / 3 + 1;
+    uint64_t quorum = demo->options.given[DEMO_CRASH] ? demo->count - 1 : demo->count * 2 / 3 + 1;
     bool dcl = demo->options.number[DEMO_CHAIN] == CHAIN_DCL;
     demo->charter = charter_default(dcl ? "dcl-demo-1" : "kira-demo-1", quorum,
                                     (int64_t)demo->options.number[DEMO_BLOCK_TIME]);

@@ -56,12 +56,15 @@ static void findings_print(const struct demo *demo, const struct result *row, ui
                  row->done, demo->count, row->undone ? "" : ", in ", row->undone ? "" : time);
     if (row->undone)
         undone_print(demo);
+    if (demo->options.given[DEMO_CRASH])
+        demo_crash_print_finding(demo);
     demo_finding(row->blocks_below_floor == 0, "floor",
                  "never fewer than %" PRIu64 " live, with a floor of %" PRIu64 "; %" PRIu64
                  " of %" PRIu64 " blocks below it",
                  row->min_live, row->floor, row->blocks_below_floor, row->blocks);
     demo_finding(row->missed_blocks_in_set == 0, "signatures",
-                 "%" PRIu64 " blocks missed by validators in the set", row->missed_blocks_in_set);
+                 "%" PRIu64 " blocks missed by validators in the set%s", row->missed_blocks_in_set,
+                 demo->options.given[DEMO_CRASH] ? ", apart from the crash" : "");
     demo_finding(unpermitted == 0, "permits", "%" PRIu64 " pauses, %u of them without a permit",
                  row->pauses, unpermitted);
     demo_finding(row->left_paused == 0, "still paused", "%u validators", row->left_paused);
@@ -110,9 +113,10 @@ static void texts_fill(const struct demo *demo, char command[COMMAND_MAX],
     char block[INPUT_DURATION_MAX], reboot[INPUT_DURATION_MAX], text[CHARTER_TEXT_MAX];
     input_duration_text((int64_t)demo->options.number[DEMO_BLOCK_TIME], block);
     input_duration_text((int64_t)demo->options.number[DEMO_REBOOT], reboot);
-    (void)snprintf(
-        command, COMMAND_MAX, "stagger demo --chain %s --validators %u --block-time %s --reboot %s",
-        demo->options.number[DEMO_CHAIN] == CHAIN_DCL ? "dcl" : "kira", demo->count, block, reboot);
+    (void)snprintf(command, COMMAND_MAX,
+                   "stagger demo --chain %s --validators %u --block-time %s --reboot %s%s",
+                   demo->options.number[DEMO_CHAIN] == CHAIN_DCL ? "dcl" : "kira", demo->count,
+                   block, reboot, demo->options.given[DEMO_CRASH] ? " --crash" : "");
     (void)charter_text(&demo->charter, text);
     (void)snprintf(charter, CHARTER_MAX, "%.399s", text);
 }
@@ -193,7 +197,8 @@ bool demo_end(struct demo *demo)
     } else {
         rows[0] = judge_result(demo->judge);
         good = upgraded == demo->count && !rows[0].undone && rows[0].violation_count == 0 &&
-               rows[0].left_paused == 0;
+               rows[0].left_paused == 0 &&
+               (!demo->options.given[DEMO_CRASH] || demo_crash_was_refused(demo));
     }
     printf("\n%s\n", good ? "All of it is true, judged from the chain's own blocks:"
                           : "Not all of it is true, judged from the chain's own blocks:");

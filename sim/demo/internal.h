@@ -34,6 +34,7 @@ enum demo_option {
     DEMO_VALIDATORS,
     DEMO_BLOCK_TIME,
     DEMO_REBOOT,
+    DEMO_CRASH,
     DEMO_UPGRADE,
     DEMO_EMERGENCY,
     DEMO_DIR,
@@ -80,14 +81,16 @@ void demo_children_end(struct demo *demo);
 
 enum demo_phase {
     DEMO_BEGINNING,
-    DEMO_NETWORK,  /* the chain process is starting */
-    DEMO_AGENTS,   /* agents start their nodes; until everybody signs */
-    DEMO_ASKING,   /* each agent is told to reboot its node */
-    DEMO_TURNS,    /* they go, and come back */
-    DEMO_AGREEING, /* with --emergency: each agent arms its node in a turn */
-    DEMO_CALLING,  /* the chain has halted, and the missing operators are called */
-    DEMO_VOTING,   /* with --upgrade: a plan is submitted and voted upon */
-    DEMO_CROSSING, /* its time comes, and the network is on another chain, or back */
+    DEMO_NETWORK,    /* the chain process is starting */
+    DEMO_AGENTS,     /* agents start their nodes; until everybody signs */
+    DEMO_ASKING,     /* each agent is told to reboot its node */
+    DEMO_TURNS,      /* they go, and come back */
+    DEMO_CRASHED,    /* with --crash, before the turns: a host is down, and the next refuses */
+    DEMO_RECOVERING, /* that host boots, and the next takes its turn */
+    DEMO_AGREEING,   /* with --emergency: each agent arms its node in a turn */
+    DEMO_CALLING,    /* the chain has halted, and the missing operators are called */
+    DEMO_VOTING,     /* with --upgrade: a plan is submitted and voted upon */
+    DEMO_CROSSING,   /* its time comes, and the network is on another chain, or back */
     DEMO_OVER,
 };
 
@@ -101,6 +104,7 @@ struct demo_node { /* of one validator, as one sees it from outside */
     int64_t down_ms;                  /* Unix: since when it is down */
     char said[DEMO_DOING_MAX];        /* in the lines, last */
     const char *crossing;             /* with --upgrade: how far it is; static, NULL */
+    bool has_crashed;                 /* with --crash: it has not signed since */
     bool has_failed; /* with --upgrade: the plan's version has exited at its start */
 };
 
@@ -136,6 +140,13 @@ struct demo_emergency {
     uint32_t resumed_with; /* validators that had the binary at the first block after the halt */
 };
 
+struct demo_crash {
+    struct demo_child status;     /* `stagger status --json` */
+    int64_t asked_at, refused_at; /* blocks; 0: not yet */
+    char refusal[FAULT_MAX];      /* in the agent's words */
+    bool is_refusal_printed;
+};
+
 struct demo {
     struct demo_options options;
     uint32_t count;
@@ -156,6 +167,7 @@ struct demo {
     struct store *store;
     struct judge *judge;
     struct demo_node nodes[DEMO_VALIDATORS_MAX];
+    struct demo_crash crash;
     struct demo_emergency emergency;
     struct demo_chain chains[DEMO_CHAINS_MAX];
     struct demo_upgrade upgrades[DEMO_UPGRADES];
@@ -175,6 +187,20 @@ bool demo_fail(struct demo *demo); /* with demo->fault; returns false */
 /* Runs a command for this validator's agent, again and again until it succeeds once: then true, until node->asked is taken back.
  * The words end with NULL. */
 bool demo_order(struct demo *demo, uint32_t validator, const char *const *words);
+
+/* Starts this validator's agent. Returns false if the demo has failed by that. */
+bool demo_start_agent(struct demo *demo, uint32_t validator);
+
+/* --- crash.c --- */
+
+void demo_crash_begin(struct demo *demo);         /* into DEMO_CRASHED */
+void demo_crash_await_refusal(struct demo *demo); /* into DEMO_RECOVERING */
+void demo_crash_await_turn(struct demo *demo);    /* into DEMO_ASKING */
+/* Returns the validator's part in the crash and the refusal, or NULL if it has none now. */
+const char *demo_crash_describe_node(const struct demo *demo, uint32_t validator);
+/* Returns whether the next validator has refused, and paused only after the first was back. */
+bool demo_crash_was_refused(const struct demo *demo);
+void demo_crash_print_finding(const struct demo *demo);
 
 /* --- upgrade.c --- */
 

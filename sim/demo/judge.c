@@ -29,6 +29,10 @@ struct judge {
     struct height begin; /* the first block that counts */
     int64_t block_ms, first_ms, head_ms, back_ms;
 
+    uint32_t crashed; /* VALIDATOR_NONE: none is excused */
+    bool is_crash_seen;
+    struct height recovery;
+
     uint32_t *before; /* V(h-1) by validator number, in the order of its commit */
     uint32_t before_count;
     struct view_change *changes; /* of V(h+1) against V(h) */
@@ -55,6 +59,7 @@ struct judge *judge_create(const struct app_genesis *genesis, const struct chart
                                  .capacity = count};
     judge->genesis = genesis;
     judge->count = count;
+    judge->crashed = VALIDATOR_NONE;
     judge->block_ms = block_ms;
     judge->result.strategy = "draw";
     judge->view = view_create(&config);
@@ -180,6 +185,16 @@ static uint32_t member_number(const struct judge *judge, const struct member *me
     return validator;
 }
 
+/* Follows the crashed validator from its first missed block to its next signature. */
+static void track_crash(struct judge *judge, int64_t height, bool has_signed)
+{
+    judge->is_crash_seen |= !has_signed;
+    if (has_signed && judge->is_crash_seen) {
+        judge->recovery = height_at((uint64_t)height);
+        judge->crashed = VALIDATOR_NONE;
+    }
+}
+
 /* Who of V(h-1) is missing in the last commit of block h; returns how many. */
 static uint32_t missing_find(struct judge *judge, const struct stored_block *block,
                              uint32_t *missing)
@@ -188,10 +203,13 @@ static uint32_t missing_find(struct judge *judge, const struct stored_block *blo
     const struct commit *last = &block->last_commit;
     assert(judge->before_count == 0 || last->count == judge->before_count);
     for (uint32_t i = 0; i < judge->before_count; i++) {
+        if (judge->before[i] == judge->crashed)
+            track_crash(judge, last->height, last->sigs[i].flag == COMMIT_FOR_BLOCK);
         if (last->sigs[i].flag == COMMIT_FOR_BLOCK)
             continue;
         missing[count++] = judge->before[i];
-        if (!judge->begun || (uint64_t)last->height < judge->begin.n)
+        if (!judge->begun || (uint64_t)last->height < judge->begin.n ||
+            judge->before[i] == judge->crashed)
             continue;
         judge->result.missed_blocks_in_set++;
         violate(judge, "no-missed-block", last->height, judge->before[i],
@@ -375,6 +393,16 @@ void judge_begin(struct judge *judge)
 bool judge_begun(const struct judge *judge)
 {
     return judge->begun;
+}
+
+void judge_excuse_crash(struct judge *judge, uint32_t validator)
+{
+    judge->crashed = validator;
+}
+
+struct height judge_get_recovery(const struct judge *judge)
+{
+    return judge->recovery;
 }
 
 /* --- questions --- */

@@ -37,6 +37,11 @@ void judge_block(struct judge *judge, const struct stored_block *block);
 void judge_begin(struct judge *judge);
 bool judge_begun(const struct judge *judge);
 
+/* Excuses the blocks that this validator misses from now on, until it signs after missing one. */
+void judge_excuse_crash(struct judge *judge, uint32_t validator);
+/* Returns the block of that signature, or HEIGHT_NONE. */
+struct height judge_get_recovery(const struct judge *judge);
+
 /* --- as of the latest block --- */
 
 /* validators are numbered as in the genesis */

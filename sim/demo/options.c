@@ -3,6 +3,7 @@
 #include "sim/base/flags.h"
 #include "sim/demo/internal.h"
 
+#define CRASH_VALIDATORS 5   /* they go one at a time */
 #define UPGRADE_BLOCK_MS 500 /* sixty blocks prove a chain */
 
 static const char *const chains[] = {[CHAIN_KIRA] = "kira", [CHAIN_DCL] = "dcl", NULL};
@@ -16,6 +17,9 @@ static const struct flag_row rows[DEMO_OPTION_COUNT] = {
                          "between blocks; default 1s"},
     [DEMO_REBOOT] = {"reboot", "TIME", VALUE_DURATION, 100, 600000, "10s",
                      "how long the work on a stopped node takes; default 10s"},
+    [DEMO_CRASH] =
+        {"crash", NULL, VALUE_BOOL, 0, 0, NULL,
+         "first a validator crashes, and the next refuses to go down\nuntil it is back; five validators by default"},
     [DEMO_UPGRADE] =
         {"upgrade", NULL, VALUE_BOOL, 0, 0, NULL,
          "the chain halts for a new version, and again for one that does\nnot start; KIRA only, "
@@ -64,6 +68,12 @@ bool demo_options_read(int argc, char **argv, struct demo_options *options, stru
     const struct flags flags = flags_of(options);
     if (!flags_read(&flags, argc, argv, &word, 0, &count, fault))
         return false;
+    if (options->given[DEMO_CRASH] &&
+        (options->given[DEMO_UPGRADE] || options->given[DEMO_EMERGENCY]))
+        return fault_set(fault,
+                         "--crash: that is a different demo; leave out --upgrade and --emergency");
+    if (options->given[DEMO_CRASH] && !options->given[DEMO_VALIDATORS])
+        options->number[DEMO_VALIDATORS] = CRASH_VALIDATORS;
     if (options->given[DEMO_EMERGENCY])
         return settle_emergency_options(options, fault);
     if (!options->given[DEMO_UPGRADE])

@@ -21,6 +21,8 @@ static const char *phase_words(const struct demo *demo)
         [DEMO_AGENTS] = "the agents are starting their nodes",
         [DEMO_ASKING] = "every agent is asked to install " DEMO_VERSION_NEW,
         [DEMO_TURNS] = "the validators take turns",
+        [DEMO_CRASHED] = "a host is down, and validator 0 is to restart",
+        [DEMO_RECOVERING] = "the crashed host boots",
         [DEMO_AGREEING] = "all agree on a height for " DEMO_VERSION_NEW ", without a vote",
         [DEMO_CALLING] = "the chain has halted at the agreed height",
         [DEMO_VOTING] = "the council votes on a new version",
@@ -130,6 +132,10 @@ static void lines_put(struct demo *demo)
         line(demo, "%s", phase_words(demo));
     if (demo->phase != demo->phase_said && demo->phase == DEMO_AGENTS)
         line(demo, "live in a browser: http://%s/", demo_web(demo, page));
+    if (*demo->crash.refusal && !demo->crash.is_refusal_printed) {
+        line(demo, "its agent says: %s", demo->crash.refusal);
+        demo->crash.is_refusal_printed = true;
+    }
     if (zclock_mono() - demo->said_ms >= SILENT_MS)
         print_wait(demo);
     demo->phase_said = demo->phase;
@@ -215,6 +221,21 @@ static void page_put(struct demo *demo)
         row(demo, "live in a browser: http://%s/", demo_web(demo, page));
 }
 
+/* Prints the agent's refusal below the table, broken between words. */
+static void print_refusal_rows(struct demo *demo)
+{
+    size_t width = columns() - 3;
+    row(demo, "%s", "");
+    row(demo, "The agent of validator 0, at block %" PRId64 ":", demo->crash.refused_at);
+    for (const char *rest = demo->crash.refusal; *rest; rest += strspn(rest, " ")) {
+        size_t length = strlen(rest) < width ? strlen(rest) : width;
+        while (length > 1 && rest[length] != '\0' && rest[length] != ' ')
+            length--;
+        row(demo, "  %.*s", (int)length, rest);
+        rest += length;
+    }
+}
+
 void demo_table(struct demo *demo)
 {
     if (!demo->terminal) {
@@ -233,6 +254,8 @@ void demo_table(struct demo *demo)
     row(demo, "%-9s  %-4s %-8s %-7s  %s", "validator", "set", "version", "height", "");
     for (uint32_t i = 0; i < demo->count; i++)
         validator_put(demo, i);
+    if (*demo->crash.refusal)
+        print_refusal_rows(demo);
     printf("\033[J");
     fflush(stdout);
 }

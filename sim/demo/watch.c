@@ -46,8 +46,8 @@ static void node_moved(struct demo *demo, uint32_t validator, pid_t pid)
     if (node->pid == 0 && node->down_ms > 0) {
         demo->downs =
             list_room(demo->downs, demo->down_count, &demo->down_room, sizeof *demo->downs);
-        demo->downs[demo->down_count++] =
-            (struct report_bar){validator, BAR_DOWN, node->down_ms, now_ms};
+        demo->downs[demo->down_count++] = (struct report_bar){
+            validator, node->has_crashed ? BAR_FAULT : BAR_DOWN, node->down_ms, now_ms};
     }
     node->down_ms = pid == 0 ? now_ms : 0;
     node->pid = pid;
@@ -99,6 +99,8 @@ static void doing_away(const struct demo_node *node, const struct judge_turn *tu
 {
     if (node->pid == 0)
         (void)snprintf(text, DEMO_DOING_MAX, "node down: the new version is being installed");
+    else if (!node->version[0])
+        (void)snprintf(text, DEMO_DOING_MAX, "its node is starting");
     else if (strcmp(node->version, DEMO_VERSION_NEW) == 0)
         (void)snprintf(text, DEMO_DOING_MAX, "node up with %s, returning to the set",
                        node->version);
@@ -111,7 +113,10 @@ void demo_doing(const struct demo *demo, uint32_t validator, char text[DEMO_DOIN
 {
     const struct demo_node *node = &demo->nodes[validator];
     struct judge_turn turn = judge_turn(demo->judge, validator);
-    if (demo->emergency.height > 0)
+    const char *part = demo_crash_describe_node(demo, validator);
+    if (part)
+        (void)snprintf(text, DEMO_DOING_MAX, "%s", part);
+    else if (demo->emergency.height > 0)
         demo_emergency_describe_node(demo, validator, text);
     else if (turn.back)
         (void)snprintf(text, DEMO_DOING_MAX, "done");

@@ -31,6 +31,15 @@ def test_the_first_turn_comes_soon(tmp_path: Path) -> None:
     assert find_time(lines, "paused in block") - find_time(lines, "the agents are starting") <= LIMIT_S
 
 
+def test_a_validator_refuses_until_the_crashed_one_is_back(tmp_path: Path) -> None:
+    lines = run_demo(tmp_path, "--crash")
+    story = ("validator 4: has crashed", "min_validators is 4; fewer active ones are KIP_54's",
+             "validator 4: is back", "validator 0: paused in block")
+    times = [find_time(lines, words) for words in story]
+    assert times == sorted(times)
+    assert sum("stopping its node" in text for _, text in lines) <= 5
+
+
 def test_a_long_restart_is_not_silent(tmp_path: Path) -> None:
     run_demo(tmp_path, "--chain", "dcl", "--validators", "4", "--reboot", "25s")
 
