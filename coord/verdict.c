@@ -3,7 +3,8 @@
 
 #define SYNC_SLACK_MS 15000      /* a node that is out of sync for less has stayed in sync */
 #define MIGRATION_PAUSE_MS 30000 /* a migration can rest for so long */
-#define PASSING_SHARE 850        /* of the share before */
+#define STUCK_MS 20000    /* after a failure, a node that stays behind for so long is stuck */
+#define PASSING_SHARE 850 /* of the share before */
 #define FAILING_SHARE 600
 #define MUTE_BLOCKS 3     /* one to sign, one that carries the signature, and time to read that */
 #define FAILING_BLOCKS 24 /* fewer do not show a share */
@@ -156,6 +157,9 @@ static enum verdict find_failure(const struct verdict_account *account,
         !evidence->has_opened && !has_lasted(evidence->progress, sight, MIGRATION_PAUSE_MS);
     if (sight->has_wrong_hash && sight->chain != VERDICT_CHAIN_HALTED)
         return VERDICT_WRONG_HASH;
+    if (sight->has_failed_alone && sight->chain != VERDICT_CHAIN_HALTED &&
+        has_lasted(evidence->progress, sight, STUCK_MS))
+        return VERDICT_CONSENSUS_FAILURE;
     if (signs_nothing(evidence, sight))
         return VERDICT_SIGNS_NOTHING;
     if (signs_too_little(account, evidence, sight))
@@ -193,7 +197,7 @@ enum verdict verdict_judge(const struct verdict_account *account, struct verdict
     enum verdict failure = find_failure(account, evidence, sight);
     if (failure != VERDICT_OPEN)
         return failure;
-    if (evidence->in_sync.ms != sight->now.ms || sight->has_logged_failure ||
+    if (evidence->in_sync.ms != sight->now.ms || sight->has_logged_failure || sight->is_untried ||
         !has_lasted(evidence->period, sight, VERDICT_PERIOD_MS) ||
         !has_lasted(evidence->counting, sight, VERDICT_PERIOD_MS))
         return VERDICT_OPEN;

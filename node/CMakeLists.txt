@@ -339,6 +339,7 @@ add_library(stagger_node STATIC
     group/watch.c
     guard/budget.c
     guard/cause.c
+    guard/execution.c
     guard/guard.c
     guard/key.c
     guard/key_note.c
@@ -348,10 +349,12 @@ add_library(stagger_node STATIC
     guard/key_start.c
     guard/life.c
     guard/maintenance.c
+    guard/new_chain.c
     guard/progress.c
     guard/remote_signer.c
     guard/signing.c
     guard/signing_copy.c
+    guard/signing_errors.c
     guard/start.c
     guard/stopped.c
     guard/trial.c
@@ -470,6 +473,7 @@ add_library(stagger_node STATIC
     setup/unit_links.c
     state/damage.c
     state/log.c
+    state/pace.c
     state/permit.c
     state/queries.c
     state/reason.c

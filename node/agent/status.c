@@ -8,6 +8,7 @@
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
 #include "node/group/group.h"
+#include "node/guard/evidence.h"
 #include "node/rollcall/rollcall.h"
 #include "node/runtime/services.h"
 #include "node/guard/witness.h"
@@ -225,8 +226,15 @@ static void write_missing_proof(const struct agent *agent, char *text, size_t si
     bool signs = !agent_is_follower(agent) && (!agent_is_ready(agent) || agent_in_set(agent));
     char left[INPUT_DURATION_MAX];
     concern_format_duration(left_ms > 0 ? left_ms : 0, left);
-    if (evidence->period.ms == 0)
+    if (guard_is_on_new_chain(agent))
+        snprintf(text, size, "the trial waits until the agent follows the node's new chain");
+    else if (evidence->period.ms == 0)
         snprintf(text, size, "its node has to follow a chain that makes blocks, for %s", left);
+    else if (left_ms <= 0 && guard_judge_chain(agent) == VERDICT_CHAIN_IDLES)
+        snprintf(text, size, "the trial waits for the idle chain's next block");
+    else if (left_ms > 0 && signs && settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON))
+        snprintf(text, size, "its node has to stay in sync for %s more (%s)", left,
+                 GUARD_SIGNATURE_PROVES_NOTHING);
     else if (left_ms > 0 || agent_is_follower(agent))
         snprintf(text, size, "its node has to stay in sync%s for %s more", signs ? " and sign" : "",
                  left);

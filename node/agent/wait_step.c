@@ -25,7 +25,7 @@ static const char *describe_driver_step(const struct agent *agent, enum coord_st
     if (step == STEP_STOP)
         return runtime_health(agent->runtime) == RUNTIME_DOWN ? "" : "stopping the node";
     if (step == STEP_RESTORE || agent->owner.life.stage == LIFE_RETURNING)
-        return RESTORING;
+        return guard_is_plain_restart(agent) ? STARTING : RESTORING;
     if (step == STEP_START)
         return STARTING;
     text_fit(text, STEP_TEXT_MAX, "%s%s", *target ? "installing " : "", target);

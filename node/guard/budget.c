@@ -1,5 +1,6 @@
 /* Counts the blocks that a change costs the validator, against its budget (coord/verdict.h). */
 #include "node/feed/turns.h"
+#include "node/guard/evidence.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
 
@@ -190,7 +191,9 @@ void guard_count_block(struct agent *agent, const struct view *view, struct heig
         record->account.missed += height.n - record->counted.n - 1;
     if (counts && sign != '.')
         verdict_count_block(&record->account, &trial->evidence, sign == '1');
-    if (counts && sign == '0' && has_voted_nil(agent, view, height))
+    if (sign == '0')
+        trial->has_voted_nil = has_voted_nil(agent, view, height);
+    if (counts && sign == '0' && trial->has_voted_nil)
         record->account.missed = missed;
     if (!agent->follow.ready)
         track_past_signatures(agent, pulse->time, sign == '1');
@@ -267,6 +270,26 @@ bool guard_is_validator_paused(const struct agent *agent)
            agent->core.memory.entered.n == 0;
 }
 
+/* Returns whether the chain is seen to make no blocks, so that no later estimate covers this time. */
+static bool is_chain_seen_still(const struct agent *agent)
+{
+    const struct guard_progress *progress = &agent->guard.progress;
+    enum verdict_chain chain = guard_judge_chain(agent);
+    bool follows = progress->answers && !progress->catches_up && !guard_lacks_latest_block(agent);
+    return chain == VERDICT_CHAIN_HALTED || (chain == VERDICT_CHAIN_IDLES && follows) ||
+           guard_is_at_upgrade(agent) || guard_trial_awaits_chain(agent);
+}
+
+/* Drops the count of the old chain's blocks. It begins again when the agent follows the new one. */
+static void reset_count_for_new_chain(struct guard_trial *trial)
+{
+    struct trial_record *record = &trial->record;
+    record->account.missed = 0;
+    record->counted = HEIGHT_NONE;
+    record->counts_from = record->counted_at = agent_now();
+    trial->is_unsaved = true;
+}
+
 void guard_poll_budget(struct agent *agent)
 {
     struct guard_trial *trial = &agent->guard.trial;
@@ -280,15 +303,17 @@ void guard_poll_budget(struct agent *agent)
         guard_save_trial(agent);
     }
     if (rests && record->rests_since.ms == 0) {
-        record->account.missed += guard_is_validator_paused(agent) ? 0 : trial->unseen;
+        if (!guard_is_validator_paused(agent) && !guard_awaits_sources(agent))
+            record->account.missed += trial->unseen;
         record->rests_since = agent_now();
         guard_save_trial(agent);
     } else if (!rests && record->rests_since.ms != 0) {
         resume_budget_after_maintenance(agent);
     }
     reset_budget_if_jailed(agent);
-    if (guard_judge_chain(agent) == VERDICT_CHAIN_HALTED || guard_is_at_upgrade(agent) ||
-        guard_trial_awaits_chain(agent))
+    if (guard_is_on_new_chain(agent))
+        reset_count_for_new_chain(trial);
+    if (is_chain_seen_still(agent))
         record->counted_at = agent_now();
     trial->unseen = rests ? 0 : guard_count_unseen_blocks(agent, record->counted_at);
 }

@@ -5,6 +5,7 @@
 #include "node/backup/facts.h"
 #include "node/backup/version_copy.h"
 #include "node/binary/fingerprint.h"
+#include "node/guard/evidence.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
 #include "node/home/halt_settings.h"
@@ -114,6 +115,16 @@ bool guard_is_patch_on_trial(const struct agent *agent)
         return false;
     const struct life_sight sight = guard_gather_versions(agent);
     return life_is_patch_on_trial(&agent->owner.life, &sight);
+}
+
+bool guard_is_plain_restart(const struct agent *agent)
+{
+    const struct life *life = &agent->owner.life;
+    if (!agent->runtime || !life_is_changing(life) || life->has_switched || life->wants_return)
+        return false;
+    const struct life_sight sight = guard_gather_versions(agent);
+    return !*life->version && !*sight.target && !life_has_other_version(life, &sight) &&
+           !runtime_has_backup(agent->runtime);
 }
 
 bool guard_is_patch_unreachable(const struct agent *agent)
@@ -245,7 +256,10 @@ static void note_outcome(struct agent *agent, const struct life_sight *sight, en
         update_failed_versions(record, life->version,
                                is_given_up && is_other && !guard_is_signer_away(agent));
     if (event == LIFE_PASSES && is_other)
-        agent_say(agent, LEVEL_INFO, "the new version has passed its trial, and stays");
+        agent_say(agent, LEVEL_INFO, "the new version has passed its trial, and stays%s",
+                  settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON)
+                      ? "; " GUARD_SIGNATURE_PROVES_NOTHING
+                      : "");
     if (event == LIFE_INSTALLED_BY_HAND && life_runs_own_version(life, sight->era))
         agent_say(
             agent, LEVEL_INFO,
@@ -266,6 +280,8 @@ void guard_take_event(struct agent *agent, const struct life_sight *sight, enum 
                         event == LIFE_STOP_FOR_REPLACEMENT;
     if (is_accounted)
         account_for_change(agent, event);
+    if (event == LIFE_INSTALL && agent->core.memory.attempts == 0)
+        guard_note_genesis(agent);
     life_take_event(life, sight, event);
     note_outcome(agent, sight, event, before.stage);
     if (event == LIFE_INSTALL && *life->version && strcmp(life->version, before.version) != 0)

@@ -8,9 +8,11 @@
 
 #include "node/base/node_options.h"
 #include "node/driver/daemon.h"
+#include "node/guard/evidence.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
 #include "node/home/places.h"
+#include "node/state/pace.h"
 #include "proto/base/input.h"
 
 #define AHEAD_BLOCKS 3
@@ -24,14 +26,15 @@
 #define ASK_WHILE_IDLE_MS 60000
 #define ANSWER_MS 2000   /* until the first answer of the peers can be expected */
 #define IN_SYNC_MS 30000 /* since its latest block, a node counts as in sync */
+#define SOURCES_MS 10000 /* for the sources to answer, before the clock is believed */
 #define CONFIG_MS 60000
 #define NS_PER_MS 1000000
 
-/* Returns how long this many blocks take on the chain, but at least `least_ms`. */
+/* Returns how long this many blocks take while the chain is busy, but at least `least_ms`. */
 static int64_t compute_blocks_duration_ms(const struct agent *agent, int64_t blocks,
                                           int64_t least_ms)
 {
-    int64_t ms = blocks * agent_pace_ms(agent);
+    int64_t ms = blocks * pace_measure(agent).busy_ms;
     return ms > least_ms ? ms : least_ms;
 }
 
@@ -112,7 +115,8 @@ static void request_other_heights(struct agent *agent)
     progress->asked_ms = zclock_mono();
     if (is_fed && feed_head(agent->feed).n > progress->height)
         witness_record_height(&progress->others, feed_head(agent->feed).n);
-    if (is_fed && !takes_old_blocks(agent))
+    bool might_have_left = guard_was_genesis_replaced(agent); /* only a comparison shows that */
+    if (is_fed && !takes_old_blocks(agent) && !might_have_left)
         return;
     if (progress->answers && progress->peers_ticket == 0) {
         progress->peers_ticket =
@@ -120,7 +124,7 @@ static void request_other_heights(struct agent *agent)
         if (progress->peers_ticket != 0 && progress->unanswered_ms < progress->height_ms)
             progress->unanswered_ms = progress->asked_ms;
     }
-    if (rpc_endpoint_count(agent->rpc) > 1 && progress->others_ticket == 0)
+    if ((rpc_endpoint_count(agent->rpc) > 1 || might_have_left) && progress->others_ticket == 0)
         progress->others_ticket = chain_compare(agent->chain, on_endpoints_compared, agent);
 }
 
@@ -186,10 +190,25 @@ static int64_t choose_asking_interval_ms(const struct agent *agent)
     return idles ? ASK_WHILE_IDLE_MS : ASK_MS;
 }
 
+static bool has_missed_polls(const struct guard_progress *progress)
+{
+    return progress->polled_at.ms != 0 &&
+           instant_since(agent_now(), progress->polled_at) >= SOURCES_MS;
+}
+
+bool guard_awaits_sources(const struct agent *agent)
+{
+    const struct guard_progress *progress = &agent->guard.progress;
+    return has_missed_polls(progress) || is_recent(progress->awake_ms, SOURCES_MS);
+}
+
 void guard_poll_progress(struct agent *agent)
 {
     struct guard_progress *progress = &agent->guard.progress;
     const char *home = place_home(agent->settings);
+    if (progress->awake_ms == 0 || has_missed_polls(progress))
+        progress->awake_ms = zclock_mono();
+    progress->polled_at = agent_now();
     record_own_height(agent);
     witness_poll_peer_count(agent);
     if (progress->answers && is_recent(progress->height_ms, compute_late_threshold_ms(agent)) &&
@@ -334,6 +353,26 @@ bool guard_trial_awaits_chain(const struct agent *agent)
            guard_chain_height(agent) <= halt + 1 && agent->guard.cause.line.kind == FAILURE_NONE;
 }
 
+/* Returns how many blocks the last `ms` have had beyond those that the agent has seen. A report of
+ * chain.others from that time gives their number. The clock adds only what can have come since
+ * that report, and only once they have stopped answering. */
+static uint64_t estimate_blocks_within(const struct agent *agent, int64_t ms)
+{
+    const struct height_report *others = &agent->guard.progress.others;
+    struct height seen =
+        agent->follow.ready ? view_head(agent_view(agent)) : agent->guard.trial.record.counted;
+    if (seen.n == 0 || !is_recent(others->heard_ms, ms + ASK_MS))
+        return (uint64_t)(ms / agent_pace_ms(agent));
+    uint64_t reported = height_before(height_at(others->height), seen.n).n;
+    if (!agent->follow.ready && agent->guard.trial.record.counts_from.ms != 0) {
+        uint64_t most = (uint64_t)(ms / agent_pace_ms(agent)); /* a maintenance's do not count */
+        reported = reported < most ? reported : most;
+    }
+    if (is_recent(others->heard_ms, SOURCES_MS))
+        return reported;
+    return reported + (uint64_t)((zclock_mono() - others->heard_ms) / agent_pace_ms(agent));
+}
+
 uint64_t guard_count_unseen_blocks(const struct agent *agent, struct instant since)
 {
     const struct guard_progress *progress = &agent->guard.progress;
@@ -347,12 +386,10 @@ uint64_t guard_count_unseen_blocks(const struct agent *agent, struct instant sin
     if (ms <= 0 || is_fed || chain == VERDICT_CHAIN_HALTED || guard_trial_awaits_chain(agent) ||
         (follows && chain == VERDICT_CHAIN_IDLES))
         return 0;
-    if (follows &&
-        (is_level || is_recent(progress->rose_ms, compute_late_threshold_ms(agent) + ANSWER_MS)))
+    if ((progress->answers && is_level) ||
+        (follows && is_recent(progress->rose_ms, compute_late_threshold_ms(agent) + ANSWER_MS)))
         return 0;
-    if (is_recent(progress->others.heard_ms, ASK_MS) && agent->follow.ready)
-        return height_before(height_at(progress->others.height), view_head(agent_view(agent)).n).n;
-    return (uint64_t)(ms / agent_pace_ms(agent));
+    return estimate_blocks_within(agent, ms);
 }
 
 bool guard_is_node_down(const struct agent *agent)

@@ -3,11 +3,13 @@
  * the previous one is back (coord/life.h). An upgrade's version passes with its first signature. */
 #include <inttypes.h>
 
+#include "node/guard/evidence.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/home/upgrade_info.h"
+#include "node/state/pace.h"
 #include "proto/base/text.h"
 
 #define SAVE_MS 5000
@@ -225,6 +227,7 @@ void guard_poll_trial(struct agent *agent)
     track_upgrade_height(agent);
     enter_era_if_reached(agent);
     look_for_upgrade(agent);
+    guard_poll_execution(agent);
     if (agent->turn.started)
         update_trial_from_turn(agent);
     if (zclock_mono() - trial->seen_ms >= LOOK_MS) {
@@ -237,6 +240,15 @@ void guard_poll_trial(struct agent *agent)
 
 /* --- the verdict --- */
 
+/* Returns whether the node has executed no block since its start, on a chain that makes an empty one
+ * now and then. Where no signature is expected, that block is the only test of its version. */
+static bool is_version_untried(const struct agent *agent)
+{
+    return agent_is_ready(agent) && !view_empty_blocks(agent_view(agent)) &&
+           has_other_version(agent) &&
+           guard_find_executed_height(agent) <= agent->queries.node_since.n;
+}
+
 /* Collects what is observed of the node and the chain now, for the verdict on the version. */
 static struct verdict_sight gather_verdict_facts(struct agent *agent, const struct coord_node *node)
 {
@@ -245,12 +257,14 @@ static struct verdict_sight gather_verdict_facts(struct agent *agent, const stru
     bool answers = node->reachable && progress->answers;
     bool is_paused = guard_is_validator_paused(agent);
     bool is_follower = agent_is_follower(agent);
-    bool is_behind = guard_is_left_behind(agent) || (is_follower && guard_is_far_behind(agent));
+    bool has_failed_alone = answers && guard_has_failed_alone(agent);
+    bool is_behind = guard_is_left_behind(agent) || (is_follower && guard_is_far_behind(agent)) ||
+                     has_failed_alone || guard_is_behind_resting_chain(agent);
     return (struct verdict_sight){
         .now = {zclock_mono()},
         .limit_ms = settings_ms(agent->settings, SETTING_LIMITS_TRIAL),
         .chain = guard_judge_chain(agent),
-        .unseen = trial->unseen,
+        .unseen = guard_awaits_sources(agent) ? 0 : trial->unseen,
         .answers = answers,
         .is_in_sync = answers && !node->catching_up && node->lag <= LAG_MAX && !is_behind,
         .height = progress->height,
@@ -263,7 +277,9 @@ static struct verdict_sight gather_verdict_facts(struct agent *agent, const stru
         .is_in_set = !is_follower && !is_paused && (!agent_is_ready(agent) || agent_in_set(agent)),
         .others_sign = settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON),
         .has_backup = runtime_has_backup(agent->runtime),
-        .awaits_chain = guard_trial_awaits_chain(agent)};
+        .awaits_chain = guard_trial_awaits_chain(agent),
+        .has_failed_alone = has_failed_alone,
+        .is_untried = is_version_untried(agent)};
 }
 
 /* Writes into node.failure the sentence that explains why the version has failed its trial. */
@@ -280,6 +296,16 @@ static void record_failure_reason(struct agent *agent, enum verdict verdict)
                  agent->guard.cause.signer.line);
     else if (verdict == VERDICT_WRONG_HASH)
         text_fit(text, room, "its state differed from the chain's: %s", cause->text);
+    else if (verdict == VERDICT_CONSENSUS_FAILURE)
+        text_fit(text, room, "the node stopped taking blocks, and the others continued: %s",
+                 cause->text);
+    else if (verdict == VERDICT_SIGNS_NOTHING && trial->has_voted_nil)
+        text_fit(text, room, "the validator voted for nil with it, and for no block");
+    else if (verdict == VERDICT_SIGNS_TOO_LITTLE && trial->has_voted_nil)
+        text_fit(text, room,
+                 "the validator voted for nil with it, and for only %" PRIu32 " of %" PRIu32
+                 " blocks",
+                 trial->evidence.signatures, trial->evidence.signatures + trial->evidence.misses);
     else if (verdict == VERDICT_SIGNS_TOO_LITTLE)
         text_fit(text, room, "the validator signed only %" PRIu32 " of %" PRIu32 " blocks with it",
                  trial->evidence.signatures, trial->evidence.signatures + trial->evidence.misses);
@@ -330,6 +356,8 @@ static enum verdict judge_version(struct agent *agent, const struct verdict_sigh
     if (trial->falls != agent->node.falls && !agent->guard.cause.signer.has_caused_exit)
         reset_evidence(agent);
     trial->falls = agent->node.falls;
+    if (guard_awaits_sources(agent)) /* the node might have stood still with the agent */
+        trial->evidence.progress.ms = trial->evidence.mute.ms = 0;
     return trial->is_proven ? VERDICT_PASSED : verdict_judge(&account, &trial->evidence, sight);
 }
 
@@ -342,7 +370,8 @@ static const char *find_defect(struct agent *agent, int64_t limit_ms)
     return guard_find_ignored_install(agent, agent->owner.life.version);
 }
 
-void guard_judge_trial(struct agent *agent, struct coord_node *node)
+/* Adds to the node's state how its version's trial stands. */
+static void add_trial_state(struct agent *agent, struct coord_node *node)
 {
     struct guard_trial *trial = &agent->guard.trial;
     agent->node.facts.is_migrating = false;
@@ -352,7 +381,8 @@ void guard_judge_trial(struct agent *agent, struct coord_node *node)
     node->final = guard_has_reached_upgrade(agent) || agent->owner.life.has_switched;
     node->young = node->unproven = true;
     if (agent_is_in_maintenance(agent) || guard_is_at_upgrade(agent) ||
-        guard_awaits_signing_choice(agent) || guard_awaits_key_release(agent)) {
+        guard_awaits_signing_choice(agent) || guard_awaits_key_release(agent) ||
+        guard_is_on_new_chain(agent)) {
         reset_evidence(agent);
         return;
     }
@@ -379,6 +409,16 @@ void guard_judge_trial(struct agent *agent, struct coord_node *node)
         record_failure_reason(agent, trial->verdict);
 }
 
+void guard_judge_trial(struct agent *agent, struct coord_node *node)
+{
+    enum coord_state state = agent->core.memory.state;
+    add_trial_state(agent, node);
+    /* The core allows a small lag, and on a chain that rests it waits for no further block. */
+    if (state >= COORD_SYNCING && state <= COORD_SETTLING && node->reachable &&
+        guard_lacks_latest_block(agent))
+        node->catching_up = true;
+}
+
 /* --- an upgrade's version --- */
 
 uint64_t guard_find_proof_height(const struct agent *agent)
@@ -388,13 +428,27 @@ uint64_t guard_find_proof_height(const struct agent *agent)
     return (signed_to > height ? signed_to : height) + PROOF_BLOCKS;
 }
 
+/* Returns whether the node has executed a block after the upgrade's, and the chain rests there. That
+ * block has the others' hash of the upgrade's result, and the next one can be ten minutes away. */
+static bool rests_after_upgrade(const struct agent *agent)
+{
+    const struct feed_own *own = agent_get_own_node(agent);
+    uint64_t executed = agent->sight.applied;
+    return own->answers && !own->catching_up && executed > agent->owner.life.upgrade.height &&
+           executed >= guard_chain_height(agent) && agent->guard.cause.line.kind == FAILURE_NONE &&
+           guard_judge_chain(agent) == VERDICT_CHAIN_IDLES &&
+           agent->guard.progress.peers.height <= executed + 1 &&
+           pace_measure(agent).idle_ms >= PACE_REST_MS;
+}
+
 /* Returns whether the validator signs with that version. Out of the set, being in sync is enough. */
 static bool has_upgrade_passed(const struct agent *agent)
 {
     uint64_t proof_height = agent->guard.trial.proof_height;
     const struct view *view = agent_view(agent);
     const struct feed_own *own = agent_get_own_node(agent);
-    if (place_signed_height(place_home(agent->settings)) >= proof_height)
+    if (place_signed_height(place_home(agent->settings)) >= proof_height ||
+        rests_after_upgrade(agent))
         return true;
     if (!agent_is_ready(agent) || !own->answers || own->catching_up || own->latest.n < proof_height)
         return false;

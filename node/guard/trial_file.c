@@ -136,6 +136,7 @@ static void parse_trial_record(const json_t *kept, struct trial_record *record)
         .is_failure_past = in_bool(kept, "failure_past"),
         .last_height = (uint64_t)in_number(kept, "upgrade_height"),
         .was_upgrade_due = in_bool(kept, "upgrade_due"),
+        .genesis_chain = in_fingerprint(kept, "genesis_chain"),
         .switched_to = in_fingerprint(kept, "switched_to")};
     for (size_t i = 0; i < GUARD_FAILED_MAX; i++)
         text_fit(record->failed[i], sizeof record->failed[i], "%s",
@@ -153,7 +154,7 @@ static json_t *build_trial_json(const struct agent *agent)
         json_array_append_new(failed, json_text(record->failed[i]));
     return json_pack(
         "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, s:o, s:I, s:b,"
-        " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o, s:o, s:b, s:o, s:o, s:o}",
+        " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o, s:o, s:b, s:o, s:o, s:o, s:o}",
         "version", 1, "stage", stages[life->stage], "target", json_text(life->version), "budget",
         account->budget == VERDICT_NO_BUDGET ? NULL : json_number(account->budget), "missed",
         json_number(account->missed), "share_before", (int)account->share_before, "signed_last",
@@ -169,7 +170,8 @@ static json_t *build_trial_json(const struct agent *agent)
         json_fingerprint(record->ran_before), "switched_to", json_fingerprint(record->switched_to),
         "way_back", build_way_back_json(&life->way_back), "failure_past", record->is_failure_past,
         "upgrade", build_upgrade_json(life), "seen", build_seen_json(&life->seen),
-        "replaced_content", json_fingerprint(life->replaced_content));
+        "replaced_content", json_fingerprint(life->replaced_content), "genesis_chain",
+        json_fingerprint(record->genesis_chain));
 }
 
 void guard_load_trial(struct agent *agent)

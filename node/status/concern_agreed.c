@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "node/state/pace.h"
 #include "node/status/concern.h"
 #include "node/status/status.h"
 #include "node/upgrade/agreed.h"
@@ -153,8 +154,8 @@ static void check_arming_turn(const struct agent *agent, const struct agreed_sum
     const struct agreed_record *record = summary->record;
     uint64_t height = summary->restart_by;
     int64_t blocks = height > summary->head ? (int64_t)(height - summary->head) : 0;
-    int64_t left_ms =
-        (blocks < INT32_MAX ? blocks - STOP_BLOCKS : INT32_MAX) * agent_pace_ms(agent);
+    int64_t left_ms = (blocks < INT32_MAX ? blocks - STOP_BLOCKS : INT32_MAX) *
+                      pace_expect_block_ms(pace_measure(agent), blocks);
     struct advice why = {.text = "the height is about to come"};
     char about[MESSAGE_ABOUT_MAX], left[INPUT_DURATION_MAX];
     if (!agent_is_ready(agent) || is_restart_coming(agent, height))

@@ -9,6 +9,7 @@
 #include "node/guard/witness.h"
 #include "node/rollcall/rollcall.h"
 #include "node/runtime/services.h"
+#include "node/state/pace.h"
 #include "node/status/concern.h"
 #include "node/status/status.h"
 #include "node/upgrade/halt.h"
@@ -94,15 +95,23 @@ static bool is_node_unready(const json_t *plan)
     return is_something_missing(plan) || in_bool(plan, "asks");
 }
 
-/* Returns the rough time until the plan's time or height, or FEW_READY_MS if that is not known. */
+/* Returns the blocks until the plan's height, or 0 if it has a time or they are not known. */
+static int64_t count_blocks_left(const struct agent *agent, const json_t *plan)
+{
+    if (!agent_is_ready(agent) || json_object_get(plan, "left_ms"))
+        return 0;
+    int64_t blocks = in_number(plan, "height") - (int64_t)view_head(agent_view(agent)).n;
+    return blocks > 0 && blocks < INT32_MAX ? blocks : 0;
+}
+
+/* Returns the rough time until the plan's time or height, or FEW_READY_MS if that is not known. A
+ * chain that can idle is expected to. */
 static int64_t estimate_time_left_ms(const struct agent *agent, const json_t *plan)
 {
-    int64_t blocks = agent_is_ready(agent)
-                         ? in_number(plan, "height") - (int64_t)view_head(agent_view(agent)).n
-                         : 0;
+    int64_t blocks = count_blocks_left(agent, plan);
     if (json_object_get(plan, "left_ms"))
         return in_number(plan, "left_ms");
-    return blocks > 0 ? blocks * agent_block_ms(agent) : FEW_READY_MS;
+    return blocks > 0 ? blocks * pace_measure(agent).idle_ms : FEW_READY_MS;
 }
 
 /* Returns whether the attempt fails on this host: its data cannot be built, or its node keeps
@@ -179,13 +188,21 @@ static struct shell_line find_plan_remedy(const struct agent *agent, const json_
 static void report_node_unready(const struct agent *agent, const json_t *plan, int64_t in_ms,
                                 struct concerns *all)
 {
-    bool soon = in_ms < SOON_MS, asks = in_bool(plan, "asks");
-    char about[MESSAGE_ABOUT_MAX], left[INPUT_DURATION_MAX], when[INPUT_DURATION_MAX + 20];
+    const struct pace pace = pace_measure(agent);
+    int64_t blocks = pace_is_uneven(pace) ? count_blocks_left(agent, plan) : 0;
+    bool soon = in_ms < SOON_MS || (blocks > 0 && pace_is_within_burst(pace, blocks)),
+         asks = in_bool(plan, "asks");
+    char about[MESSAGE_ABOUT_MAX], left[INPUT_DURATION_MAX], when[INPUT_DURATION_MAX + 100];
     enum message_level level = soon ? MESSAGE_CRITICAL : MESSAGE_WARNING;
     snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"), soon ? "!" : "");
     struct concern *concern = NULL;
     concern_format_duration(in_ms > 0 ? in_ms : -in_ms, left);
-    if (in_ms == FEW_READY_MS) /* the time is only a guess */
+    if (blocks > 0)
+        snprintf(when, sizeof when,
+                 "comes in %" PRId64
+                 " block%s (about %s on an idle chain, sooner with transactions)",
+                 blocks, blocks == 1 ? "" : "s", left);
+    else if (in_ms == FEW_READY_MS) /* the time is only a guess */
         snprintf(when, sizeof when, "comes");
     else if (in_ms < 1000 && in_ms > -1000)
         snprintf(when, sizeof when, "is due now");
@@ -202,7 +219,9 @@ static void report_node_unready(const struct agent *agent, const json_t *plan, i
             in_text(plan, "name"), when,
             agent_is_in_maintenance(agent) ? " for the node in maintenance" : "");
     concern_set_remedy(agent, concern, find_plan_remedy(agent, plan));
-    if (concern && in_ms != FEW_READY_MS)
+    if (concern && blocks > 0) /* a plan that is gone before then counts as cancelled */
+        concern->due_ms = agent_now().ms + blocks * pace.busy_ms;
+    else if (concern && in_ms != FEW_READY_MS)
         concern->due_ms = agent_now().ms + in_ms;
 }
 

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "node/state/pace.h"
 #include "node/status/follower.h"
 #include "node/status/status.h"
 #include "proto/base/input.h"
@@ -31,6 +32,14 @@ __attribute__((format(printf, 3, 4))) static struct status_estimate make_estimat
     return e;
 }
 
+/* Returns the time of a block during a turn. Where turns take transactions, those keep an idle chain
+ * busy. */
+static int64_t get_turn_pace_ms(const struct agent *agent)
+{
+    const struct pace pace = pace_measure(agent);
+    return settings_watches_only(agent->settings) ? agent_pace_ms(agent) : pace.busy_ms;
+}
+
 /* Returns the time until the next draw of permits, at the end of this epoch. */
 static int64_t estimate_next_draw_ms(const struct agent *agent)
 {
@@ -38,7 +47,7 @@ static int64_t estimate_next_draw_ms(const struct agent *agent)
     struct height head = view_head(view);
     uint64_t blocks =
         view_charter(view)->epoch_blocks - (head.n - charter_boundary(view_charter(view), head).n);
-    return (int64_t)blocks * agent_pace_ms(agent);
+    return (int64_t)blocks * get_turn_pace_ms(agent);
 }
 
 /* The places for validators that are out, each with the time from now at which it is free again,
@@ -67,7 +76,7 @@ static int64_t get_announced_ms(const struct agent *agent, uint32_t v)
  * permits from then on. Returns the time until that turn begins. */
 static int64_t take_place(const struct agent *agent, struct places *places, int64_t work_ms)
 {
-    int64_t epoch_ms = view_charter(agent_view(agent))->epoch_blocks * agent_pace_ms(agent);
+    int64_t epoch_ms = view_charter(agent_view(agent))->epoch_blocks * get_turn_pace_ms(agent);
     int64_t soon_ms = estimate_next_draw_ms(agent);
     uint32_t first = 0;
     for (uint32_t i = 1; i < places->count; i++)
@@ -157,7 +166,7 @@ static struct status_estimate estimate_turn_in_open_draw(const struct agent *age
                                permit_has_no_recent_misses(agent));
     if (next.n <= head.n)
         return make_estimate("turn", -1, "%s", explain_no_turn_in_sight(code));
-    return make_estimate("turn", (int64_t)(next.n - head.n) * agent_pace_ms(agent),
+    return make_estimate("turn", (int64_t)(next.n - head.n) * get_turn_pace_ms(agent),
                          "by the queue at block %" PRIu64 ", if the others stay as they are",
                          next.n);
 }
@@ -170,7 +179,7 @@ static struct status_estimate estimate_turn(const struct agent *agent,
         return estimate_turn_in_open_draw(agent);
     const struct draw *d = agent_draw(agent);
     if (status->permit)
-        return make_estimate("turn", LEAVE_BLOCKS * agent_pace_ms(agent),
+        return make_estimate("turn", LEAVE_BLOCKS * get_turn_pace_ms(agent),
                              "this validator has a permit; %d blocks to leave the set",
                              LEAVE_BLOCKS);
     return d ? estimate_turn_from_queue(agent, d, status)
@@ -235,12 +244,12 @@ static struct status_estimate estimate_return_from_work(const struct agent *agen
     if (m->pause.n > 0)
         snprintf(began, sizeof began, "%s block %" PRIu64,
                  settings_watches_only(agent->settings) ? "it began at" : "paused in", m->pause.n);
-    int64_t left_ms =
-        m->expected_ms + 2 * agent_pace_ms(agent) - instant_since(agent_chain_time(agent), since);
+    int64_t left_ms = m->expected_ms + 2 * get_turn_pace_ms(agent) -
+                      instant_since(agent_chain_time(agent), since);
     if (left_ms < 0)
         return make_estimate("return", -1, "%s, for the planned %s, which is over%s", began,
                              expected, by_hand ? "; `stagger unpause` ends it" : "");
-    return make_estimate("return", left_ms + RETURN_BLOCKS * agent_pace_ms(agent),
+    return make_estimate("return", left_ms + RETURN_BLOCKS * get_turn_pace_ms(agent),
                          "%s, the work is planned to take %s, and %d blocks to return", began,
                          expected, RETURN_BLOCKS);
 }
@@ -264,13 +273,13 @@ static struct status_estimate estimate_return(const struct agent *agent)
     if (state == COORD_OFFLINE)
         return estimate_return_from_work(agent);
     if (state == COORD_SETTLING)
-        return make_estimate("return", (settle + 2) * agent_pace_ms(agent),
+        return make_estimate("return", (settle + 2) * get_turn_pace_ms(agent),
                              "%u blocks, %u of them with this validator's signature", settle + 2,
                              settle);
     if (inactive_ms > 0)
-        return make_estimate("return", inactive_ms + blocks * agent_pace_ms(agent),
+        return make_estimate("return", inactive_ms + blocks * get_turn_pace_ms(agent),
                              "when the chain allows its return, and %d blocks to return", blocks);
-    return make_estimate("return", blocks * agent_pace_ms(agent), "%d blocks to return", blocks);
+    return make_estimate("return", blocks * get_turn_pace_ms(agent), "%d blocks to return", blocks);
 }
 
 /* Estimates the time until the turn of a validator that has joined the queue as often as one round
@@ -281,7 +290,7 @@ static struct status_estimate estimate_turn_in_next_round(const struct agent *ag
     const struct charter *charter = view_charter(view);
     uint64_t next = charter_round(charter, view_head(view)).n + charter->round_blocks;
     return make_estimate("turn",
-                         (int64_t)(next - view_head(view).n) * agent_pace_ms(agent) +
+                         (int64_t)(next - view_head(view).n) * pace_measure(agent).idle_ms +
                              estimate_next_draw_ms(agent),
                          "the next round, from block %" PRIu64 ", allows new joins", next);
 }
@@ -307,7 +316,7 @@ struct status_estimate status_estimate_wait(const struct agent *agent,
     if (between)
         return estimate_turn(agent, status);
     if (leaving)
-        return make_estimate("turn", LEAVE_BLOCKS * agent_pace_ms(agent),
+        return make_estimate("turn", LEAVE_BLOCKS * get_turn_pace_ms(agent),
                              "%d blocks to leave the set", LEAVE_BLOCKS);
     return estimate_return(agent);
 }

@@ -103,7 +103,10 @@ static void say_halt(struct node *node, const struct app *app, bool ends)
          !devnet_write_alone(devnet_home_file(node->start->info, "data/upgrade-info.json", path),
                              0600, text, &fault)))
         say(node, "%s", fault.text);
-    say(node, "%s%s", ends ? "panic: " : "", app_halted(app));
+    if (!ends && strstr(app_halted(app), "BEFORE TRIGGER"))
+        say(node, "CONSENSUS FAILURE!!! err=\"%s\"", app_halted(app));
+    else
+        say(node, "%s%s", ends ? "panic: " : "", app_halted(app));
 }
 
 /* Records the last block that was executed before the halt height stopped the node. */

@@ -1,0 +1,47 @@
+/* What shows whether this very node works, where the validator's signatures do not.
+ *
+ *     execution.c       an idle chain has no next block to sign, so the latest one has to serve
+ *     new_chain.c       the node has begun a chain that the agent does not follow
+ *     signing_errors.c  other nodes sign for the validator too (runtime.signs_on) */
+#ifndef STAGGER_NODE_GUARD_EVIDENCE_H
+#define STAGGER_NODE_GUARD_EVIDENCE_H
+
+#include "node/state/state.h"
+
+#define GUARD_SIGNATURE_PROVES_NOTHING                                                             \
+    "with runtime.signs_on, the validator's signature does not prove that this node can sign"
+
+/* --- execution.c --- */
+
+/* Asks the node which block it has executed, while a turn or a version on a chain that can idle
+ * depends on that. Call it each second. */
+void guard_poll_execution(struct agent *agent);
+/* Returns the latest block that the node has executed. Its /status also shows one that it has only
+ * stored, and serves if the node does not tell more. */
+uint64_t guard_find_executed_height(const struct agent *agent);
+/* Returns whether the chain rests at a block that the node has not executed. This and the next two
+ * are false in the halt for a plan or a halt-height. */
+bool guard_lacks_latest_block(const struct agent *agent);
+/* Returns whether the chain rests, and others have a block that the node has not even stored. */
+bool guard_is_behind_resting_chain(const struct agent *agent);
+/* Returns whether the node has logged a consensus failure, and others have got beyond it. */
+bool guard_has_failed_alone(const struct agent *agent);
+
+/* --- new_chain.c --- */
+
+/* Notes the chain id of the genesis in the node's home. Call it before an installation, so that a
+ * version which replaces the genesis by itself is not excused. */
+void guard_note_genesis(struct agent *agent);
+/* Returns whether the version on trial was installed for a different chain from the agent's. */
+bool guard_was_genesis_replaced(const struct agent *agent);
+/* Returns whether the node runs on that chain. The agent's blocks say nothing about it then. */
+bool guard_is_on_new_chain(const struct agent *agent);
+
+/* --- signing_errors.c --- */
+
+/* Counts the signing errors in the log of a node that shares its signer. Call it each second. */
+void guard_poll_signing_errors(struct agent *agent);
+/* Returns the latest of them if the node logs one at every block, or else NULL. */
+const char *guard_find_signing_error(const struct agent *agent);
+
+#endif

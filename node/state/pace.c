@@ -1,0 +1,92 @@
+/* Measures the busy and the idle pace of a chain (pace.h). */
+#include "node/state/pace.h"
+
+#include "node/state/state.h"
+
+#define USUAL_INTERVAL_MS 600000 /* between DCL's empty blocks */
+#define STEADY_GAPS_MIN 8
+#define SLOW_SHARE 4  /* one in so many blocks can be slow, as with one of four proposers down */
+#define SLACK_MS 1500 /* by which a block can be made or seen late */
+#define BURST_BLOCKS 20
+
+/* Returns the median if that is no rest, and otherwise the mean of the gaps that are none. */
+static int64_t find_busy_pace_ms(const struct pace_facts *facts)
+{
+    int64_t sum_ms = 0, count = 0;
+    if (facts->median_ms < PACE_REST_MS)
+        return facts->median_ms;
+    for (size_t i = 0; i < facts->gap_count; i++) {
+        if (facts->gaps_ms[i] > 0 && facts->gaps_ms[i] < PACE_REST_MS) {
+            sum_ms += facts->gaps_ms[i];
+            count++;
+        }
+    }
+    return count > 0 ? sum_ms / count : facts->default_ms;
+}
+
+/* Returns whether blocks have kept coming at one pace up to now. If both the kind of chain and the
+ * node's settings say that it rests, such blocks are only a long burst. */
+static bool is_chain_steady(const struct pace_facts *facts)
+{
+    int64_t slow_ms = 2 * facts->median_ms + SLACK_MS;
+    size_t slow = 0, rests = 0;
+    if (facts->is_idle_kind && facts->interval_ms >= PACE_REST_MS)
+        return false;
+    for (size_t i = 0; i < facts->gap_count; i++) {
+        slow += facts->gaps_ms[i] > slow_ms;
+        rests += facts->gaps_ms[i] >= PACE_REST_MS;
+    }
+    return facts->gap_count >= STEADY_GAPS_MIN && rests == 0 &&
+           slow * SLOW_SHARE <= facts->gap_count && facts->silent_ms <= slow_ms + facts->median_ms;
+}
+
+struct pace pace_derive(const struct pace_facts *facts)
+{
+    if (!facts->may_idle || is_chain_steady(facts))
+        return (struct pace){facts->median_ms, facts->median_ms};
+    struct pace pace = {find_busy_pace_ms(facts), USUAL_INTERVAL_MS};
+    if (facts->median_ms >= PACE_REST_MS)
+        pace.idle_ms = facts->median_ms;
+    else if (facts->interval_ms > 0)
+        pace.idle_ms = facts->interval_ms;
+    if (pace.idle_ms < pace.busy_ms)
+        pace.idle_ms = pace.busy_ms;
+    return pace;
+}
+
+/* Adds the gaps between the view's blocks, and the time since the latest. That time counts only
+ * while the node answers, as it can be the only source of blocks. */
+static void add_block_times(const struct agent *agent, const struct view *view,
+                            struct pace_facts *facts)
+{
+    const struct view_pulse *pulse = view_pulse(view, view_head(view));
+    int64_t seen_ms = agent->follow.block_seen_ms;
+    if (pulse && agent_get_own_node(agent)->answers)
+        facts->silent_ms =
+            seen_ms > 0 ? zclock_mono() - seen_ms : instant_since(agent_now(), pulse->time);
+    while (pulse && pulse->height.n > 1 && facts->gap_count < VIEW_BLOCKS_KEPT) {
+        const struct view_pulse *before = view_pulse(view, height_before(pulse->height, 1));
+        if (before)
+            facts->gaps_ms[facts->gap_count++] = instant_since(pulse->time, before->time);
+        pulse = before;
+    }
+}
+
+struct pace pace_measure(const struct agent *agent)
+{
+    int64_t interval_ms = agent->guard.progress.idle_ms;
+    struct pace_facts facts = {.median_ms = agent_pace_ms(agent),
+                               .default_ms =
+                                   settings_ms(agent->settings, SETTING_CHARTER_BLOCK_TIME),
+                               .interval_ms = interval_ms < INT32_MAX ? interval_ms : 0,
+                               .may_idle = agent_may_idle(agent),
+                               .is_idle_kind = !settings_chain(agent->settings)->empty_blocks};
+    if (facts.may_idle)
+        add_block_times(agent, agent_view(agent), &facts);
+    return pace_derive(&facts);
+}
+
+bool pace_is_within_burst(struct pace pace, int64_t blocks)
+{
+    return pace_is_uneven(pace) && blocks <= BURST_BLOCKS;
+}
