@@ -37,6 +37,10 @@ enum start_answer start_decide(const struct start_facts *facts)
         return START_NOT_AS_SECOND_SIGNER;
     if (facts->has_left_its_state)
         return START_NOT_WITH_LEFT_STATE;
+    if (facts->lacks_records)
+        return START_NOT_WITHOUT_RECORDS;
+    if (facts->is_state_unwritable)
+        return START_NOT_ON_FULL_DISK;
     if (facts->is_change_unfinished)
         return START_NOT_ON_A_MIXTURE;
     if (facts->is_at_halt_height)

@@ -69,6 +69,8 @@ static const char *against(void *owner)
 {
     struct agent *agent = owner;
     const struct view *view = agent_view(agent);
+    if (journal_trouble(agent->journal))
+        return "the journal cannot be written";
     if (agent->send.kind != TX_UNPAUSE && agent->send.kind != TX_ACTIVATE)
         return NULL;
     if (!view) /* an upgrade has the node by now */

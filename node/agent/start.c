@@ -32,13 +32,17 @@ static bool open_journal(struct agent *agent, struct fault *fault)
                       &agent->journal, &agent->found, fault))
         return false;
     const struct journal_found *found = &agent->found;
-    if (found->kind == JOURNAL_DAMAGED)
+    bool is_damaged = found->kind == JOURNAL_DAMAGED;
+    if (is_damaged)
         agent_say(agent, LEVEL_BROKEN, "%s", found->text);
     guard_recover_maintenance(agent);
     if (found->torn > 0)
         agent_say(agent, LEVEL_INFO, "%" PRIu64 " bytes of the journal were torn by a crash",
                   found->torn);
-    agent->follow.has_history = found->history;
+    bool can_write = !journal_trouble(agent->journal) || agent_sync(agent);
+    agent->guard.lacks_records = !can_write && (agent->guard.lacks_records || is_damaged);
+    /* The journal gives its blocks back only after a sync, and the key's watch needs blocks. */
+    agent->follow.has_history = found->history && can_write;
     if (found->kind != JOURNAL_DAMAGED) /* a switch at a height can come before any turn */
         snprintf(agent->node.kept, sizeof agent->node.kept, "%.499s", found->notes[NOTE_RUNTIME]);
     if (found->kind == JOURNAL_KEPT) {

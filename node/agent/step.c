@@ -68,12 +68,23 @@ static void perform(struct agent *agent, const struct coord_effect *effect)
 
 /* --- a journal that cannot be written --- */
 
+static bool changes_version(const struct coord_effects *effects)
+{
+    for (uint32_t i = 0; i < effects->count; i++)
+        if (effects->list[i].kind == EFFECT_RUNTIME &&
+            (effects->list[i].step == STEP_REINIT || effects->list[i].step == STEP_RESTORE))
+            return true;
+    return false;
+}
+
 /* False: nothing that follows may be carried out. */
 static bool persist(struct agent *agent, const struct coord_effects *effects)
 {
-    if (effects->count == 0 || effects->list[0].kind != EFFECT_PERSIST)
+    /* A change that is only repeated, as after a boot, has to be able to record its end too. */
+    if (effects->count > 0 && effects->list[0].kind == EFFECT_PERSIST)
+        journal_append_memory(agent->journal, coord_memory(&agent->core));
+    else if (!changes_version(effects) || !journal_trouble(agent->journal))
         return true;
-    journal_append_memory(agent->journal, coord_memory(&agent->core));
     return agent_sync(agent) || (agent->core.memory.step == STEP_RESTORE &&
                                  guard_free_reserve(agent) && agent_sync(agent));
 }
@@ -212,6 +223,7 @@ void agent_sync_beat(struct agent *agent)
     if (event.store_works && agent->log.journal_unsynced && !agent->turn.started)
         agent_say(agent, LEVEL_UNUSUAL, "the journal can be written again");
     agent->log.journal_unsynced = !event.store_works;
+    agent->guard.lacks_records &= !event.store_works;
     if (event.store_works || !agent->core.store_broken)
         agent_event(agent, &event);
 }

@@ -2,6 +2,8 @@
  * carries out the answer. */
 #include <inttypes.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
 
 #include "node/base/node_options.h"
 #include "node/guard/guard.h"
@@ -115,6 +117,23 @@ static bool delay_start_if_too_early(struct agent *agent)
     return waits;
 }
 
+/* --- an agent that cannot write --- */
+
+/* Returns whether the disk of the signing state has no room for a further file. The node replaces
+ * that file at each vote, and stops taking blocks if it cannot. A node that a supervisor runs might
+ * be root, for whom blocks are reserved, and does not see the agent's read-only mounts. */
+static bool is_signing_state_unwritable(const struct agent *agent)
+{
+    const struct guard_key *key = &agent->guard.key;
+    bool is_child = runtime_driver(agent->settings)->is_parent;
+    struct statvfs disk;
+    if (!key->is_local || !key->state_path || statvfs(key->state_path, &disk) != 0)
+        return false;
+    fsblkcnt_t free_blocks = is_child && geteuid() != 0 ? disk.f_bavail : disk.f_bfree;
+    return (disk.f_blocks > 0 && free_blocks == 0) || (disk.f_files > 0 && disk.f_ffree == 0) ||
+           (is_child && (disk.f_flag & ST_RDONLY));
+}
+
 /* --- the question and its answer --- */
 
 void guard_add_start_facts(void *owner, struct start_facts *facts)
@@ -124,6 +143,10 @@ void guard_add_start_facts(void *owner, struct start_facts *facts)
     facts->signing = guard_gather_signing_facts(agent);
     if (agent->guard.key.scan)
         guard_add_key_facts(agent, facts);
+    if (agent->journal && journal_trouble(agent->journal)) {
+        facts->lacks_records = agent->guard.lacks_records;
+        facts->is_state_unwritable = is_signing_state_unwritable(agent);
+    }
     facts->is_in_maintenance =
         agent_is_in_maintenance(agent) && !(agent->life.suspended && agent->owner.is_lent);
     if (agent->life.suspended)

@@ -104,6 +104,7 @@ static bool disk_fault(struct journal *j, const char *what, int64_t failed, stru
                   ? "free some disk space; nothing is lost, and nothing new is started until then"
                   : "repair the disk or set a different folder; nothing new is started until then");
     j->troubled = true;
+    j->lacks_room = full;
     j->trouble = *fault;
     return false;
 }
@@ -153,28 +154,7 @@ static void shrink_buffer(struct journal *j)
     j->room = 0;
 }
 
-bool journal_sync(struct journal *j, struct fault *fault)
-{
-    if (j->names_due) {
-        int failed = j->disk.sync_names(&j->disk);
-        if (failed < 0)
-            return disk_fault(j, "saved to disk under its name", failed, fault);
-        j->names_due = false;
-    }
-    fill(j);
-    if (j->memory_short) {
-        j->troubled = true;
-        fault_set(&j->trouble, "out of memory: the journal is incomplete; restart the agent");
-        *fault = j->trouble;
-        return false;
-    }
-    if (j->used > 0 && !write_all(j, fault))
-        return false;
-    j->durable += j->used;
-    shrink_buffer(j);
-    j->troubled = false;
-    return true;
-}
+/* --- a new file --- */
 
 static void make_head(struct journal *j, uint8_t head[JOURNAL_BLOCK])
 {
@@ -187,23 +167,115 @@ static void make_head(struct journal *j, uint8_t head[JOURNAL_BLOCK])
     journal_put(head + JOURNAL_HEAD_CHECKED, 8, journal_head_check(j->digest, head));
 }
 
-bool journal_begin_file(struct journal *j, struct fault *fault)
+static bool write_head_and_seals(struct journal *j, struct fault *fault)
 {
     uint8_t block[JOURNAL_BLOCK];
-    j->id = j->disk.stamp(&j->disk);
-    j->previous = j->id;
-    j->durable = JOURNAL_RECORDS;
-    j->used = 0;
-    j->seal_slot = 0;
-    j->file = j->disk.open(&j->disk, NAME_NEW, DISK_CREATE);
-    if (j->file < 0)
-        return disk_fault(j, "created", j->file, fault);
     make_head(j, block);
     if (!journal_write_at(j, block, sizeof block, 0, fault))
         return false;
     memset(block, 0, sizeof block);
     return journal_write_at(j, block, sizeof block, JOURNAL_BLOCK, fault) &&
            journal_write_at(j, block, sizeof block, 2 * (uint64_t)JOURNAL_BLOCK, fault);
+}
+
+static bool copy_inherited_bytes(struct journal *j, struct fault *fault)
+{
+    uint8_t piece[JOURNAL_BLOCK];
+    int old = j->disk.open(&j->disk, JOURNAL_NAME, DISK_READ);
+    if (old < 0)
+        return disk_fault(j, "read", old, fault);
+    bool ok = true;
+    for (uint64_t at = 0; ok && at < j->inherited;) {
+        size_t size = j->inherited - at < sizeof piece ? (size_t)(j->inherited - at) : sizeof piece;
+        int64_t got = j->disk.read(&j->disk, old, piece, size, at);
+        ok = got > 0 ? journal_write_at(j, piece, (size_t)got, at, fault)
+                     : disk_fault(j, "read", got < 0 ? got : -EIO, fault);
+        at += (uint64_t)got;
+    }
+    j->disk.close(&j->disk, old);
+    return ok;
+}
+
+/* Creates the new file with all that comes before the buffer. */
+static bool create_new_file(struct journal *j, struct fault *fault)
+{
+    j->file = j->disk.open(&j->disk, NAME_NEW, DISK_CREATE);
+    if (j->file < 0)
+        return disk_fault(j, "created", j->file, fault);
+    return j->inherited > 0 ? copy_inherited_bytes(j, fault) : write_head_and_seals(j, fault);
+}
+
+void journal_reset_position(struct journal *j)
+{
+    j->id = j->disk.stamp(&j->disk);
+    j->previous = j->id;
+    j->durable = JOURNAL_RECORDS;
+    j->used = 0;
+    j->inherited = 0;
+    j->seal_slot = 0;
+}
+
+bool journal_begin_file(struct journal *j, struct fault *fault)
+{
+    journal_reset_position(j);
+    return create_new_file(j, fault);
+}
+
+/* --- a sync --- */
+
+static bool sync_names_if_due(struct journal *j, struct fault *fault)
+{
+    int failed = j->names_due ? j->disk.sync_names(&j->disk) : 0;
+    j->names_due = failed < 0;
+    return failed >= 0 || disk_fault(j, "saved to disk under its name", failed, fault);
+}
+
+/* Gives the journal's name to the file of its opening, whose first records are durable now. */
+static bool finish_opening(struct journal *j, struct fault *fault)
+{
+    if (j->replaces_damaged)
+        (void)j->disk.link(&j->disk, JOURNAL_NAME, NAME_DAMAGED);
+    int failed = j->disk.rename(&j->disk, NAME_NEW, JOURNAL_NAME);
+    if (failed < 0)
+        return disk_fault(j, "renamed", failed, fault);
+    j->opening = OPENING_DONE;
+    j->names_due = true;
+    return sync_names_if_due(j, fault);
+}
+
+/* Writes the file of an opening, with the buffer. A part of it is removed again: the node might
+ * need that room, and after a failed sync its pages can look written although they are not. */
+static bool write_first_file(struct journal *j, struct fault *fault)
+{
+    if (create_new_file(j, fault) && write_all(j, fault)) {
+        j->opening = OPENING_NEEDS_NAME;
+        return true;
+    }
+    if (j->file >= 0)
+        j->disk.close(&j->disk, j->file);
+    j->file = -1;
+    (void)j->disk.remove(&j->disk, NAME_NEW);
+    return false;
+}
+
+bool journal_sync(struct journal *j, struct fault *fault)
+{
+    if (!sync_names_if_due(j, fault))
+        return false;
+    fill(j);
+    if (j->memory_short) {
+        j->troubled = true;
+        fault_set(&j->trouble, "out of memory: the journal is incomplete; restart the agent");
+        *fault = j->trouble;
+        return false;
+    }
+    if (j->used > 0 &&
+        !(j->opening == OPENING_NEEDS_FILE ? write_first_file(j, fault) : write_all(j, fault)))
+        return false;
+    j->durable += j->used;
+    shrink_buffer(j);
+    j->troubled = false;
+    return j->opening == OPENING_DONE || finish_opening(j, fault);
 }
 
 /* --- records --- */

@@ -132,6 +132,9 @@ void past_end(struct past *past);
 
 /* --- the writer --- */
 
+/* What the opening of a journal has left to its first sync, which a full disk can put off. */
+enum opening { OPENING_DONE, OPENING_NEEDS_FILE, OPENING_NEEDS_NAME };
+
 struct journal {
     struct journal_disk disk;
     bool disk_owned;
@@ -145,6 +148,10 @@ struct journal {
     uint64_t previous;
     uint32_t seal_slot;
     bool names_due; /* a rename is not durable yet */
+    enum opening opening;
+    uint64_t inherited;    /* bytes of the old file with which the new one begins */
+    bool replaces_damaged; /* the old file is put aside */
+    bool lacks_room;       /* that is the cause of the latest trouble */
     bool gap;
     bool troubled, memory_short;
     struct fault trouble;
@@ -163,6 +170,8 @@ struct journal {
     struct code finals;         /* of each RECORD_FINAL since, behind its size */
 };
 
+/* Lets the records that follow begin a new file, and writes nothing. */
+void journal_reset_position(struct journal *journal);
 /* Writes head and seals of a new file and makes it the journal's; records follow by append. */
 MUST_CHECK bool journal_begin_file(struct journal *journal, struct fault *fault);
 /* What a crash must not lose goes there twice. */

@@ -182,37 +182,14 @@ static bool go_on_here(struct journal *j, const struct journal_reader *r, struct
                      strerror(-failed));
 }
 
-static bool copy_piece(struct journal *j, struct journal_reader *r, uint64_t at, size_t size,
-                       struct fault *fault)
-{
-    uint8_t piece[JOURNAL_BLOCK];
-    for (size_t done = 0; done < size;) {
-        int64_t got = j->disk.read(&j->disk, r->file, piece + done, size - done, at + done);
-        if (got <= 0)
-            return fault_set(fault, "the journal cannot be read (%s); repair the disk",
-                             strerror(got < 0 ? (int)-got : EIO));
-        done += (size_t)got;
-    }
-    return journal_write_at(j, piece, size, at, fault);
-}
-
 /* Records that no seal covers may have been durable and acted on, so they are not written over; nor can they be trusted
  * to be on the disk: a sync that failed in an earlier run may have left the kernel with pages that look clean and are
  * not. So all of it goes into a file of its own first. */
-static bool go_on_elsewhere(struct journal *j, struct journal_reader *r, struct fault *fault)
+static void go_on_elsewhere(struct journal *j, const struct journal_reader *r)
 {
-    j->file = j->disk.open(&j->disk, NAME_NEW, DISK_CREATE);
-    if (j->file < 0)
-        return fault_set(fault, "the journal cannot be copied (%s); free some disk space",
-                         strerror(-j->file));
+    j->opening = OPENING_NEEDS_FILE;
+    j->inherited = r->at;
     j->durable = (r->at + JOURNAL_BLOCK - 1) / JOURNAL_BLOCK * JOURNAL_BLOCK;
-    for (uint64_t at = 0; at < r->at; at += JOURNAL_BLOCK) {
-        uint64_t rest = r->at - at;
-        size_t size = rest < JOURNAL_BLOCK ? (size_t)rest : JOURNAL_BLOCK;
-        if (!copy_piece(j, r, at, size, fault))
-            return false;
-    }
-    return true;
 }
 
 bool journal_take_name(struct journal *j, struct fault *fault)
@@ -234,13 +211,14 @@ static bool go_on(struct journal *j, struct journal_reader *r, struct instant no
     j->previous = r->previous;
     j->seal_slot = r->seal_slot;
     j->run = (uint16_t)(r->run + 1);
-    if (!(sealed ? go_on_here(j, r, fault) : go_on_elsewhere(j, r, fault)))
+    if (!sealed)
+        go_on_elsewhere(j, r);
+    else if (!go_on_here(j, r, fault))
         return false;
     journal_append_open(j, now, false);
     journal_append_kept(j);
     j->names_due = sealed; /* a rename of the run before may not be durable yet */
-    return journal_sync(j, fault) &&
-           (sealed || (journal_take_name(j, fault) && journal_sync(j, fault)));
+    return journal_sync(j, fault) || j->lacks_room;
 }
 
 /* A new file; one that is damaged is put aside under another name, if the file system can. */
@@ -249,14 +227,11 @@ static bool begin_anew(struct journal *j, enum coord_journal kind, struct instan
 {
     j->found.kind = kind;
     j->run = 1;
-    if (!journal_begin_file(j, fault))
-        return false;
+    j->opening = OPENING_NEEDS_FILE;
+    j->replaces_damaged = kind == JOURNAL_DAMAGED;
+    journal_reset_position(j);
     journal_append_open(j, now, false);
-    if (!journal_sync(j, fault))
-        return false;
-    if (kind == JOURNAL_DAMAGED)
-        (void)j->disk.link(&j->disk, JOURNAL_NAME, NAME_DAMAGED);
-    return journal_take_name(j, fault) && journal_sync(j, fault);
+    return journal_sync(j, fault) || j->lacks_room;
 }
 
 static bool is_there(const struct journal *j, const char *name)

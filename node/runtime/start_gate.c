@@ -3,7 +3,9 @@
 #include <stdlib.h>
 
 #include "node/backup/backup.h"
+#include "node/home/databases.h"
 #include "node/home/halt_settings.h"
+#include "node/home/holder.h"
 #include "node/home/places.h"
 #include "node/backup/restore.h"
 #include "node/backup/swap.h"
@@ -23,6 +25,9 @@ static const char *const sentences[] = {
     [START_NOT_AS_SECOND_SIGNER] = "its key has signed on a different host",
     [START_NOT_BEFORE_EVIDENCE] = "other nodes are asked whether its key signs on a different host",
     [START_NOT_WITH_LEFT_STATE] = "its key has signed, and no signing state shows that it did",
+    [START_NOT_WITHOUT_RECORDS] =
+        "one of the agent's records cannot be read, and its disk is full: make room",
+    [START_NOT_ON_FULL_DISK] = "its signing state cannot be written: make room on its disk",
 };
 
 /* Sets in `facts` whether the databases are in use, a restore is unfinished, or the halt height is
@@ -53,6 +58,14 @@ static bool inspect_home_before_start(struct runtime *runtime, const struct runt
     return true;
 }
 
+/* Says that the databases are in use, and by which process if that can be seen. */
+static void explain_data_in_use(const char *home, struct fault *why)
+{
+    const struct holder holder = holder_describe(databases_find_holder(home));
+    (void)fault_set(why, "%s%s%s", sentences[START_NOT_ON_DATA_IN_USE],
+                    holder.pid ? "; it is " : "", holder.text);
+}
+
 enum start_answer start_gate_ask(struct runtime *runtime, const struct runtime_config *config,
                                  struct start_facts known, struct fault *why)
 {
@@ -67,6 +80,8 @@ enum start_answer start_gate_ask(struct runtime *runtime, const struct runtime_c
         (answer == START_NOT_ON_A_MIXTURE && *detail.text && !known.is_at_halt_height);
     if (has_detail)
         *why = detail;
+    else if (answer == START_NOT_ON_DATA_IN_USE)
+        explain_data_in_use(place_home(config->settings), why);
     else if (!start_is_allowed(answer))
         (void)fault_set(why, "%s", sentences[answer]);
     return config->take_start_answer ? config->take_start_answer(config->owner, answer, why)

@@ -103,6 +103,7 @@ void damage_check_file(struct agent *agent, const char *name, const char *conten
     free(text);
     if (is_missing || damage == DAMAGE_NONE)
         return;
+    agent->guard.lacks_records |= damage == DAMAGE_BROKEN && !agent->journal;
     describe_damage(name, damage, content, sentence);
     if (link_aside(agent, name, damage))
         agent_say(agent, LEVEL_UNUSUAL, "%s%s%s", sentence, is_read ? "" : "; ", fault.text);

@@ -141,11 +141,16 @@ static void test_full_disk_and_a_crash(void **state)
         (void)life_steps(&life);
         life_drop(&life);
         sim_restart(sim, true);
-        bool opened = life_open(&life);
+        struct fault fault;
+        assert_true(journal_open_on(&life.disk, LIFE_OWNER, (struct instant){1}, &life.journal,
+                                    &life.found, &fault));
+        if (room % 3 == 0) { /* room is made while it is open */
+            sim->room = -1;
+            assert_true(journal_sync(life.journal, &fault));
+        }
         life_drop(&life);
         sim_restart(sim, room % 2);
         sim->room = -1;
-        assert_true(opened || life.found.kind == JOURNAL_NONE);
         assert_true(life_open(&life));
         assert_true(life_steps(&life));
         life_end(&life);
@@ -165,10 +170,14 @@ static void test_no_room_for_a_first_journal(void **state)
         sim_open(sim, 3);
         life_begin(&life, sim);
         sim->room = room;
-        assert_false(journal_open_on(&life.disk, LIFE_OWNER, (struct instant){1}, &life.journal,
-                                     &life.found, &fault));
-        assert_non_null(strstr(fault.text, "free some disk space"));
+        assert_true(journal_open_on(&life.disk, LIFE_OWNER, (struct instant){1}, &life.journal,
+                                    &life.found, &fault));
+        assert_non_null(strstr(journal_trouble(life.journal), "free some disk space"));
+        assert_false(journal_sync(life.journal, &fault));
         sim->room = -1;
+        assert_true(journal_sync(life.journal, &fault));
+        assert_null(journal_trouble(life.journal));
+        journal_close(&life.journal);
         assert_true(life_open(&life));
         assert_int_equal(life.found.kind, JOURNAL_NONE);
         life_end(&life);

@@ -1,0 +1,115 @@
+"""Tests an agent whose own disk is full, at a boot and while it runs."""
+import contextlib
+import shutil
+import signal
+import subprocess
+import unittest
+
+from tests.runbook.world import World
+from tests.support.spare import Spare
+from tests.support.strays import begin_maintenance
+
+
+def fill_disk(folder):
+    with contextlib.suppress(OSError), (folder / "filler").open("ab", buffering=0) as file:
+        while True:
+            file.write(bytes(4096))
+
+
+class FullDisk(unittest.TestCase):
+    def start_host(self, chain="cosmos"):
+        self.world = self.enterContext(World(chain))
+        self.net = self.world.devnet()
+        self.alerts = self.net.home / "alerts"
+        self.alerts.touch()
+        self.world.tool("page", f"env | grep ^STAGGER_NEWS >>{self.alerts}")
+        settings = self.world.in_its_hands(0, "v2", notify__command=self.world.tools / "page")
+        self.agent = self.world.agent(0, settings)
+        self.world.small_disk(size="4m")
+        self.world.ready()
+
+    def cut_power(self):
+        self.agent.kill()
+        if self.net.pid(0):
+            self.world.signal(0, signal.SIGKILL)
+        self.world.until(lambda: not self.net.pid(0), "the node is gone")
+        self.world.boot_id.write_text("00000000-0000-4000-8000-000000000002")
+
+    def boot_with_full_disk(self):
+        fill_disk(self.agent.dir)
+        self.agent.start()
+
+    def await_signing(self):
+        since = self.world.head()
+        self.agent.asked(lambda: self.world.signs(since), "the node signs")
+
+    def await_alert(self, words):
+        self.agent.asked(lambda: words in self.alerts.read_text(), f"an alert says: {words}")
+
+    def test_a_boot_starts_the_node_and_a_patch_waits_for_room(self):
+        self.start_host("kira")
+        self.cut_power()
+        self.boot_with_full_disk()
+        self.await_signing()
+        self.agent.command("reboot", "--to", "v2")
+        self.await_alert("free some disk space")
+        status = self.agent.status()
+        self.assertEqual((status["state"], status["runtime"]["installed"]), ("IDLE", "genesis"))
+        (self.agent.dir / "filler").unlink()
+        self.agent.says("the journal can be written again")
+        status, said = self.agent.command("reboot", "--to", "v2", "--wait")
+        self.assertEqual(status, 0, said)
+
+    def test_a_crashed_node_is_started_after_the_disk_has_filled(self):
+        self.start_host()
+        fill_disk(self.agent.dir)
+        self.await_alert("disk")
+        self.world.signal(0, signal.SIGKILL)
+        self.await_signing()
+
+    def test_a_pause_until_the_boot_ends(self):
+        self.start_host()
+        begin_maintenance(self.agent, "--until-boot")
+        self.cut_power()
+        self.boot_with_full_disk()
+        self.await_signing()
+
+    def test_a_maintenance_lasts(self):
+        self.start_host()
+        begin_maintenance(self.agent)
+        self.cut_power()
+        self.boot_with_full_disk()
+        self.await_alert("free some disk space")
+        self.assertFalse(self.net.pid(0))
+
+    def test_the_key_is_watched(self):
+        self.start_host()
+        self.cut_power()
+        self.enterContext(Spare(self.net)).start()
+        self.boot_with_full_disk()
+        self.await_alert("signs elsewhere")
+        self.assertFalse(self.net.answers(0))
+
+    def test_an_unread_record_keeps_the_node_down_until_there_is_room(self):
+        self.start_host()
+        for record in ("journal", "key.json"):
+            self.cut_power()
+            (self.agent.dir / record).write_text("damaged")
+            self.boot_with_full_disk()
+            self.world.wait_for("records cannot be read", 60)
+            self.assertFalse(self.net.pid(0))
+            (self.agent.dir / "filler").unlink()
+            self.await_signing()
+
+    def test_no_node_starts_that_cannot_write_its_signing_state(self):
+        self.start_host()
+        self.cut_power()
+        data = self.net.home_of(0) / "data"
+        shutil.copytree(data, self.agent.dir / "data")
+        subprocess.run(["mount", "--bind", self.agent.dir / "data", data], check=True)
+        self.addCleanup(subprocess.run, ["umount", "-l", data], check=False)
+        self.boot_with_full_disk()
+        self.world.wait_for("signing state cannot be written", 60)
+        self.assertFalse(self.net.pid(0))
+        (self.agent.dir / "filler").unlink()
+        self.await_signing()
