@@ -8,8 +8,9 @@
 
 #include "node/base/reason.h"
 
-#define LINES "500"   /* enough for a long stack trace */
-#define HEADER_SIZE 8 /* the stream, three zeros, and the size with its high byte first */
+#define LINES 500          /* enough for a long stack trace */
+#define CRASH_LINES 100000 /* a fatal error prints the stack of every goroutine */
+#define HEADER_SIZE 8      /* the stream, three zeros, and the size with its high byte first */
 #define TIMEOUT_MS 5000
 
 /* Appends a byte to the current line. At a newline it updates the exit reason from the line and
@@ -26,6 +27,7 @@ static void add_log_byte(struct exit_reason *reader, char c)
     reader->line[reader->size] = '\0';
     if (reader->size > 0)
         reason_follow(reader->reason, sizeof reader->reason, reader->line);
+    reader->has_stacks |= strncmp(reader->line, "goroutine ", strlen("goroutine ")) == 0;
     if (reader->size > 0 && reader->line_read)
         reader->line_read(reader->owner, reader->line);
     reader->size = 0;
@@ -52,28 +54,32 @@ static void on_log_bytes(void *owner, const char *bytes, size_t size)
     }
 }
 
-/* Reports the failure to the owner, with the reason from the log if one was found. */
+static void request_tail(struct exit_reason *reader, uint32_t lines);
+
+/* Reports the failure to the owner, with the reason from the log if one was found. If the lines were
+ * the end of a crash, it first reads further back, unless the owner would get lines twice. */
 static void on_log_ended(void *owner, const struct docker_reply *reply)
 {
     struct exit_reason *reader = owner;
     struct fault text = reader->text;
     (void)reply; /* some logs cannot be read */
     add_log_byte(reader, '\n');
+    if (reader->has_stacks && !reason_is_crash(reader->reason) && reader->lines < CRASH_LINES &&
+        !reader->line_read) {
+        request_tail(reader, CRASH_LINES);
+        return;
+    }
     if (*reader->reason != '\0')
         (void)fault_set(&text, "%.250s; it said: %s", reader->text.text, reader->reason);
     reader->done(reader->owner, false, text.text);
 }
 
-void exit_reason_read(struct exit_reason *reader, const char *id, const char *text)
+static void request_tail(struct exit_reason *reader, uint32_t lines)
 {
     const struct docker_request request = {
         .timeout_ms = TIMEOUT_MS, .part = on_log_bytes, .owner = reader, .done = on_log_ended};
-    assert(reader->call == NULL);
-    if (*id == '\0') {
-        reader->done(reader->owner, false, text);
-        return;
-    }
-    (void)fault_set(&reader->text, "%s", text);
+    reader->lines = lines;
+    reader->has_stacks = false;
     reader->head = reader->left = 0;
     reader->plain = false;
     reader->size = 0;
@@ -82,5 +88,18 @@ void exit_reason_read(struct exit_reason *reader, const char *id, const char *te
     if (reader->since_s > 0)
         (void)snprintf(since, sizeof since, "&since=%" PRId64, reader->since_s);
     docker_send(reader->docker, &reader->call, &request,
-                "/containers/%.100s/logs?stdout=true&stderr=true&tail=" LINES "%s", id, since);
+                "/containers/%.100s/logs?stdout=true&stderr=true&tail=%" PRIu32 "%s", reader->id,
+                lines, since);
+}
+
+void exit_reason_read(struct exit_reason *reader, const char *id, const char *text)
+{
+    assert(reader->call == NULL);
+    if (*id == '\0') {
+        reader->done(reader->owner, false, text);
+        return;
+    }
+    (void)fault_set(&reader->text, "%s", text);
+    (void)snprintf(reader->id, sizeof reader->id, "%.100s", id);
+    request_tail(reader, LINES);
 }

@@ -31,6 +31,7 @@
 #define AFTER_WRITE_MS 5 /* so that many lines share one check */
 #define BACKLOG_MS 20
 #define PIECE_BYTES 65536
+#define STACKS_MAX (16 * MIB) /* that a crash prints after its cause */
 #define PIECES_AT_ONCE 8
 #define BACKLOG_MAX (16 * MIB) /* older lines are only in the file */
 
@@ -178,19 +179,31 @@ int node_output_open(struct node_output *output, struct fault *fault)
     return file;
 }
 
+/* Finds the reason in the last `size` bytes of the latest run's output. Returns whether they have
+ * stacks of goroutines without the crash that has printed them. */
+static bool find_reason_in_tail(const struct node_output *output, int64_t size, char *line,
+                                size_t room)
+{
+    char *text = calloc(1, (size_t)size + 1);
+    assert(text);
+    int OPENED file = open(output->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    int64_t from = file < 0 ? 0 : lseek(file, 0, SEEK_END) - size;
+    if (file >= 0 &&
+        pread(file, text, (size_t)size, from > output->begun ? from : output->begun) < 0)
+        *text = '\0';
+    bool has_stacks = strstr(text, "\ngoroutine ") != NULL;
+    reason_find(line, room, text);
+    free(text);
+    return has_stacks && !reason_is_crash(line);
+}
+
 void node_output_find_reason(struct node_output *output, char *line, size_t room)
 {
     RIGHTS_OF(output->user);
-    char *text = calloc(1, PIECE_BYTES + 1);
-    assert(text);
     forward_and_trim_log(output); /* the node's last lines come before the agent's about its exit */
-    int OPENED file = open(output->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    int64_t from = file < 0 ? 0 : lseek(file, 0, SEEK_END) - PIECE_BYTES;
-    if (file >= 0 &&
-        pread(file, text, PIECE_BYTES, from > output->begun ? from : output->begun) < 0)
-        *text = '\0';
-    reason_find(line, room, text);
-    free(text);
+    int64_t size = PIECE_BYTES;
+    while (find_reason_in_tail(output, size, line, room) && size < STACKS_MAX)
+        size *= 4;
 }
 
 struct node_output *node_output_create(zloop_t *loop, const char *dir)

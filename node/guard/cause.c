@@ -87,6 +87,7 @@ static void clear_cause(struct agent *agent)
     cause->line = cause->rejection = (struct failure_line){.kind = FAILURE_NONE};
     cause->exits = 0;
     cause->signer.line[0] = '\0';
+    cause->signer.connections = 0;
 }
 
 void guard_forget_failure_cause(struct agent *agent)
@@ -245,6 +246,8 @@ void guard_find_failure_cause(struct agent *agent)
     const struct guard_progress *progress = &agent->guard.progress;
     clear_cause_if_height_rose(agent);
     bool has_exited = record_new_exits(agent);
+    if (has_exited || !progress->answers)
+        cause->signer.connections = 0;
     bool works = progress->answers && !is_idle_on_trial(agent) &&
                  (!guard_is_node_stalled(agent) || guard_judge_chain(agent) == VERDICT_CHAIN_IDLES);
     if (agent_is_in_maintenance(agent))

@@ -18,6 +18,7 @@
 #define AWAY_MS 180000
 /* The line of a node's next exit can be read together with that of the previous one. */
 #define SAME_SEARCH_MS 10000
+#define VAIN_CONNECTIONS 3
 #define UNIX_SCHEME "unix://"
 
 bool guard_might_sign_remotely(const struct agent *agent)
@@ -27,11 +28,28 @@ bool guard_might_sign_remotely(const struct agent *agent)
            settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
 }
 
+/* Counts a connection of the signer, and returns whether it keeps connecting in vain. A threshold
+ * signer without its quorum does: it answers too late, and the node drops it without an error. A
+ * node that exits or has failed explains further connections by itself. */
+static bool count_vain_connection(struct agent *agent)
+{
+    struct guard_cause *cause = &agent->guard.cause;
+    if (!agent->guard.progress.answers || cause->line.kind != FAILURE_NONE ||
+        !guard_might_sign_remotely(agent))
+        return false;
+    cause->signer.is_in_search = true;
+    return ++cause->signer.connections >= VAIN_CONNECTIONS;
+}
+
 void guard_take_signer_news(struct agent *agent, const char *line)
 {
     struct guard_remote_signer *signer = &agent->guard.cause.signer;
     char text[FAILURE_TEXT_MAX];
     enum signer_news news = reason_read_signer_news(line, text);
+    if (reason_is_signer_connection(line) && count_vain_connection(agent)) {
+        news = SIGNER_IS_AWAY;
+        text_fit(text, sizeof text, SIGNER_CONNECTED);
+    }
     if (news == SIGNER_IS_NOT_TO_BLAME)
         signer->line[0] = '\0';
     if (news != SIGNER_IS_AWAY || (!signer->is_in_search && !guard_might_sign_remotely(agent)))

@@ -30,11 +30,46 @@ static const char *find_clause_end(const char *text, const char *marks)
     return text;
 }
 
+/* Words of the node in an alert. Their marks end no clause, so that they stay in one piece. */
+struct quotation {
+    const char *begin, *end;
+};
+
+/* Finds the quotation between `from` and `to`; it is empty if there is none. The node can write any
+ * mark, so the last one that could end the quotation counts. */
+static struct quotation find_quotation(const char *from, const char *to)
+{
+    static const struct {
+        const char *opening, *closing;
+    } forms[] = {
+        {"its last line: ", "; "}, {"it said: ", "; "}, {": \"", "\""}, {"logged \"", "\""}};
+    for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
+        const char *begin = strstr(from, forms[i].opening), *end = to;
+        if (!begin || begin >= to)
+            continue;
+        for (const char *at = begin + strlen(forms[i].opening);
+             (at = strstr(at, forms[i].closing)) != NULL && at < to; at++)
+            end = at;
+        return (struct quotation){begin + 1, end};
+    }
+    return (struct quotation){to, to};
+}
+
+/* Returns the end of the clause that follows the mark at `joint`. */
+static const char *find_next_joint(const char *joint, const char *marks, struct quotation quotation)
+{
+    const char *end = find_clause_end(joint + 1, marks);
+    return joint < quotation.begin && end >= quotation.begin && quotation.begin < quotation.end
+               ? find_clause_end(quotation.end, marks)
+               : end;
+}
+
 /* Returns the first clause after `joint` that has few enough words before the command, or NULL. */
 static const char *find_kept_clause(const char *joint, const char *command, int words_max,
                                     const char *marks)
 {
-    for (; joint < command; joint = find_clause_end(joint + 1, marks))
+    const struct quotation quotation = find_quotation(joint, command);
+    for (; joint < command; joint = find_next_joint(joint, marks, quotation))
         if (count_words_between(joint + JOINT_LENGTH, command) <= words_max)
             return joint + JOINT_LENGTH;
     return NULL;
@@ -43,10 +78,11 @@ static const char *find_kept_clause(const char *joint, const char *command, int 
 /* Puts the command after the last clause that fits, or else at the beginning. */
 static void insert_command(char *text, const char *whole, const char *command, int words_max)
 {
+    const struct quotation quotation = find_quotation(whole, whole + strlen(whole));
     const char *place = whole;
     for (const char *end = find_clause_end(whole, ":;.");
          *end && count_words_between(whole, end) <= words_max;
-         end = find_clause_end(end + 1, ":;."))
+         end = find_next_joint(end, ":;.", quotation))
         place = end;
     if (place == whole)
         text_fit(text, MESSAGE_TEXT_MAX, "%s: %s", command, whole);

@@ -373,6 +373,9 @@ static void report_missing_signer(const struct agent *agent, struct concerns *al
             ? "free the address in priv_validator_laddr: remove a socket that the node has left "
               "behind, or stop what listens there"
             : "start the signer, or repair its connection to the node's priv_validator_laddr";
+    if (reason_is_signer_connection(line))
+        repair = "it connects again and again, and signs nothing; check the signer, and that "
+                 "enough of its cosigners run";
     concern_set_remedy(
         agent,
         concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", get_down_since_ms(agent),

@@ -3,10 +3,33 @@ from __future__ import annotations
 
 import unittest
 
+from tests.runbook.world import World
 from tests.support.agent_case import Agent
 from tests.support.net import Devnet
 
 ATTEMPTS = 3  # the default of limits.attempts
+
+
+class WithoutQuorum(unittest.TestCase):
+    def test_a_signer_that_keeps_connecting_is_named(self) -> None:
+        """The node answers, takes no blocks, and logs no error."""
+        world = self.enterContext(World("cosmos"))
+        net = world.devnet()
+        log = net.home / "node.log"
+        log.touch()
+        agent = world.ready(0, {"runtime.signs_on": "yes", "process.log": log})
+        (net.home_of(0) / "peers").write_text(f"{net.height(0)}\n")
+
+        def connect_signer() -> None:
+            with log.open("a") as file:
+                file.write("9:02AM INF SignerListener: Connected module=privval\n")
+        connect_signer()
+        world.wait_for("hangs", 90)
+        net.next_blocks(50, 1)
+        self.assertEqual(world.shows("remote signer"), "", "one connection is ordinary")
+        connect_signer()
+        connect_signer()
+        self.assertIn("cosigners", world.wait_for("remote signer", 60))
 
 
 class AwayForGood(unittest.TestCase):

@@ -173,6 +173,13 @@ static int node(const char *path)
         printf("no such \001 database\n");
         return 3;
     }
+    if (behaves("segfault")) { /* as a program in Go does whose C code has crashed */
+        printf("SIGSEGV: segmentation violation\n");
+        for (int i = 0; i < 9000; i++)
+            printf("\ngoroutine %d [select]:\nmain.wait()\n\t/src/main.go:7 +0x1d\n", i);
+        printf("gs     0x0\n");
+        return 2;
+    }
     if (behaves("panic")) { /* as a program in Go does */
         printf(
             "panic: no such table [recovered]\n\tpanic: no such table\n\ngoroutine 1 [running]:\n");

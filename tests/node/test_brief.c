@@ -37,6 +37,26 @@ static void test_a_long_text_gets_a_command(void **state)
                 "`stagger reboot`: one two three four");
 }
 
+static void test_a_quotation_stays_in_one_piece(void **state)
+{
+    static const char *const forms[][2] = {
+        {"its last line: ", ""}, {"it said: ", ""}, {"\"", "\""}};
+    static const char words[] = "failed to load: version 7; it is pruned. See `help: err=\"a; b\"";
+    const struct shell_line remedy = SHELL_LINE("stagger", "reboot");
+    (void)state;
+    for (size_t form = 0; form < sizeof forms / sizeof *forms; form++) {
+        for (int words_max = 0; words_max < 30; words_max++) {
+            char text[MESSAGE_TEXT_MAX] = "";
+            snprintf(text, sizeof text, "it is down: %s%s%s; `stagger reboot` starts it",
+                     forms[form][0], words, forms[form][1]);
+            brief_move_command_up(text, &remedy, words_max, NULL);
+            assert_non_null(strstr(text, words));
+            assert_true(brief_count_words(text, (size_t)(strstr(text, "`stagger") - text)) <=
+                        words_max);
+        }
+    }
+}
+
 /* Each number is a different way to put joints between eight words. */
 static void test_any_joints(void **state)
 {
@@ -60,6 +80,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_details_move_and_conditions_stay),
                                        cmocka_unit_test(test_a_long_text_gets_a_command),
+                                       cmocka_unit_test(test_a_quotation_stays_in_one_piece),
                                        cmocka_unit_test(test_any_joints)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -472,6 +472,12 @@ class Answers(Case):
             self.assertIn("ended as soon as it was started", ended)
             self.assertEqual("it said: panic: no such table" in ended, log != b"", ended)
 
+    def test_a_crash_is_found_before_the_stacks_of_all_goroutines(self):
+        stacks = b"goroutine 7 [select]:\nmain.wait()\n" * 250
+        self.engine.rules = [("/start", answer(204, b"")), ("tail=500", answer(200, stacks)),
+                             ("/logs", answer(200, b"fatal error: out of memory\n" + stacks * 3))]
+        self.assertIn("it said: fatal error: out of memory", self.tool().step("start"))
+
     def test_a_node_that_ends_between_steps(self):
         ended = copy.deepcopy(INSPECTED)
         ended["State"]["ExitCode"] = 2

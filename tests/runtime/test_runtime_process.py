@@ -204,6 +204,12 @@ class Supervision(unittest.TestCase):
             tool = home.node(environment=LASTS)
             self.assertIn("its last line: panic: no such table [recovered]", tool.step("start"))
 
+    def test_a_crash_is_found_before_the_stacks_of_all_goroutines(self):
+        with Home() as home:
+            home.behave("segfault")
+            tool = home.node(environment=LASTS)
+            self.assertIn("its last line: SIGSEGV: segmentation violation", tool.step("start"))
+
     def test_deaf(self):
         with Home() as home:
             home.behave("deaf")
