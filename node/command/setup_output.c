@@ -10,8 +10,10 @@
 #include "node/command/setup.h"
 #include "node/setup/old_unit.h"
 #include "node/setup/environment.h"
+#include "node/setup/handover.h"
 #include "node/setup/shell_words.h"
 #include "node/control/control.h"
+#include "node/driver/bus_unit.h"
 #include "proto/base/shown.h"
 
 #define LINE_MAX_SHOWN 4096
@@ -54,7 +56,7 @@ void setup_print_node(const struct host_node *node, FILE *out)
         fprintf(out, ", a process (%ld) that was not started by a unit%s", (long)node->pid,
                 node->cosmovisor ? ", but cosmovisor" : "");
     if (node->keeper == KEEPER_NOBODY)
-        fputs(" that is not running", out);
+        fputs(" for which no process, unit or container was found", out);
     if (*node->home)
         fprintf(out, "; home %s", node->home);
     if (*node->chain_id)
@@ -155,10 +157,12 @@ static void format_env_prefix(const struct setup *setup, char out[LINE_MAX_SHOWN
 }
 
 /* Adds the command that starts the agent, through systemd or by hand, to the next steps. */
-static void add_start_commands(struct setup *setup)
+static void add_start_commands(struct setup *setup, bool does_agent_run)
 {
     const char *other = setup->service ? "    # instead, if systemd is not running" : "";
     char user[SHELL_TEXT_MAX + 20] = "", variables[LINE_MAX_SHOWN / 2], word[SHELL_TEXT_MAX];
+    if (does_agent_run && !setup->service)
+        other = "    # restart the agent, which has its earlier settings: stop it first";
     if (setup->service && setup->before)
         setup_add_line(setup->next, "systemctl enable %s && systemctl restart %s",
                        setup->service_name, setup->service_name);
@@ -185,11 +189,56 @@ static bool is_agent_running(const struct setup *setup)
     return agent >= 0 && close(agent) == 0;
 }
 
+/* Adds the commands that stop the node's unit for good. */
+static void add_handover_commands(struct setup *setup, const char *unit)
+{
+    char bar[HANDOVER_LINE_MAX], word[SHELL_TEXT_MAX];
+    setup_add_line(setup->next, "%s    # keeps the old unit from starting",
+                   handover_format_bar(unit, bar));
+    setup_add_line(setup->next,
+                   "systemctl disable --now %s    # the agent starts the node from now on",
+                   shell_quote_word(unit, word));
+}
+
+/* Adds a note for each old unit that can still start the node, apart from one that the next steps
+ * hand over. Earlier releases only had it disabled. */
+static void note_unbarred_units(struct setup *setup, const char *handed_over)
+{
+    char bar[HANDOVER_LINE_MAX], word[SHELL_TEXT_MAX];
+    json_t *units = handover_list_old_units(&setup->host, setup->after);
+    for (size_t i = 0; i < json_array_size(units); i++) {
+        const char *name = in_list(units, i);
+        struct unit unit;
+        if (strcmp(name, handed_over) == 0 || handover_is_barred(&setup->host, name) ||
+            !unit_read(&setup->host, name, &unit))
+            continue;
+        unit_clear(&unit);
+        setup_add_line(setup->notes,
+                       "%s can still start the node, even in a maintenance. To prevent that, run "
+                       "`%s`, and then `systemctl disable --now %s`",
+                       name, handover_format_bar(name, bar), shell_quote_word(name, word));
+    }
+    json_decref(units);
+}
+
+/* Adds the commands that remove the bar of a unit which is to run the node again. */
+static void add_unbar_commands(struct setup *setup)
+{
+    char line[HANDOVER_LINE_MAX], unit[BUS_UNIT_NAME_MAX];
+    const char *given = settings_text(setup->after, SETTING_SYSTEMD_UNIT);
+    if (runtime_driver(setup->after)->keeper != KEEPER_UNIT || !given ||
+        !bus_unit_name(given, unit) || !handover_is_barred(&setup->host, unit))
+        return;
+    setup_add_line(setup->next, "%s    # lets the unit start again",
+                   handover_format_unbar(unit, line));
+    setup_add_line(setup->next, "systemctl daemon-reload");
+}
+
 /* Fills `setup->next` with the commands that the operator still has to run. */
 static void list_next_steps(struct setup *setup)
 {
     const struct host_node *node = setup->node;
-    char config[SHELL_TEXT_MAX], unit[SHELL_TEXT_MAX];
+    char config[SHELL_TEXT_MAX];
     bool installed = setup->service && !strchr(setup->service_name, '@');
     const char *flag = installed ? "" : " --config ",
                *file = installed ? "" : shell_quote_word(setup->config, config);
@@ -205,16 +254,14 @@ static void list_next_steps(struct setup *setup)
         setup_add_line(setup->next,
                        "stagger run --check-config%s%s    # prints ok once the problems are fixed",
                        flag, file);
-    if (setup->before && json_array_size(setup->changes) == 0 && is_agent_running(setup))
+    bool is_in_force =
+        setup->before && json_array_size(setup->changes) == 0 && is_agent_running(setup);
+    note_unbarred_units(setup, !is_in_force && agent_takes_over(setup) ? node->unit : "");
+    add_unbar_commands(setup);
+    if (is_in_force)
         return;
-    if (setup->before && !setup->service && is_agent_running(setup))
-        setup_add_line(
-            setup->notes,
-            "the agent still runs with its earlier settings: to restart it, stop it before you type `stagger run`");
     if (agent_takes_over(setup) && *node->unit)
-        setup_add_line(setup->next,
-                       "systemctl disable --now %s    # the agent starts the node from now on",
-                       shell_quote_word(node->unit, unit));
+        add_handover_commands(setup, node->unit);
     else if (agent_takes_over(setup) && node->pid) {
         pid_t script = host_find_parent_script(&setup->host, node->pid);
         char first[24] = "";
@@ -225,7 +272,7 @@ static void list_next_steps(struct setup *setup)
             "kill %s%ld    # the agent starts the node from now on, and nothing else must%s", first,
             (long)node->pid, script ? ", such as the script that did" : "");
     }
-    add_start_commands(setup);
+    add_start_commands(setup, setup->before && is_agent_running(setup));
 }
 
 /* Returns the node as a new JSON object, or JSON null without a node. */

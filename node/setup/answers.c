@@ -67,7 +67,23 @@ static bool outlasts_driver(enum setting setting)
 {
     return setting == SETTING_RUNTIME_SIGNS_ON || setting == SETTING_PROCESS_BACKUPS ||
            setting == SETTING_PROCESS_BACKUP_DIR || setting == SETTING_PROCESS_DOWNLOAD ||
-           setting == SETTING_UPGRADE_MODE;
+           setting == SETTING_DOCKER_SOCKET || setting == SETTING_SYSTEMD_BUS ||
+           setting == SETTING_UPGRADE_MODE || setting == SETTING_UPGRADE_RESOURCES ||
+           setting == SETTING_UPGRADE_QUIET;
+}
+
+/* Returns whether the setting holds with the driver that the operator has chosen now. A build or a
+ * checksum is for a binary or for an image. Only "yes" is kept for the switch at a height: "no" was
+ * for a supervisor that did it, and would make the driver `process` miss upgrades. */
+static bool fits_new_driver(const struct answers *answers, enum setting setting)
+{
+    if (!is_setting_set(answers->given, SETTING_RUNTIME_DRIVER))
+        return false;
+    const struct runtime_driver *driver = runtime_driver(answers->given);
+    if (setting == SETTING_UPGRADE_AT_HEIGHT)
+        return driver->is_parent && settings_bool(answers->before, setting);
+    return (setting == SETTING_UPGRADE_BUILD || setting == SETTING_UPGRADE_CHECKSUM) &&
+           driver->takes_image == runtime_driver(answers->before)->takes_image;
 }
 
 /* Returns whether the old configuration is for the node that was found, whatever has run it then. */
@@ -102,7 +118,7 @@ static bool copy_old_settings(const struct answers *answers, bool same_node,
     bool good = true;
     for (enum setting i = 0; answers->before && good && i < SETTING_COUNT; i++)
         if ((same_node || !is_node_setting(i) ||
-             (outlasts_driver(i) && is_for_found_node(answers))) &&
+             ((outlasts_driver(i) || fits_new_driver(answers, i)) && is_for_found_node(answers))) &&
             !(is_account_setting(i) && has_signing_account(answers->given)))
             good = settings_copy(settings, answers->before, i, fault);
     return good;

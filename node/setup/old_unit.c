@@ -14,6 +14,7 @@
 #include "node/setup/access.h"
 #include "node/setup/confine.h"
 #include "node/setup/environment.h"
+#include "node/setup/handover.h"
 #include "node/setup/node_binary.h"
 #include "node/setup/shell_words.h"
 #include "proto/base/shown.h"
@@ -405,7 +406,7 @@ static void print_binary_return(const struct service_plan *plan, FILE *out)
 static void print_revert_commands(const struct service_plan *plan, FILE *out)
 {
     char path[HOST_PATH_MAX], file[SHELL_TEXT_MAX], word[SHELL_TEXT_MAX];
-    char as_user[SHELL_TEXT_MAX + 20] = "";
+    char as_user[SHELL_TEXT_MAX + 20] = "", unbar[HANDOVER_LINE_MAX];
     snprintf(path, sizeof path, "%.4000s/stagger.pid", plan->node->home);
     shell_quote_word(path, file);
     if (strcmp(plan->user, "root") != 0)
@@ -420,6 +421,8 @@ static void print_revert_commands(const struct service_plan *plan, FILE *out)
             as_user, file);
     fprintf(out, "    %sflock %s rm %s    # once it has exited\n", as_user, file, file);
     print_binary_return(plan, out);
+    fprintf(out, "    %s    # lets the unit start again\n",
+            handover_format_unbar(plan->node->unit, unbar));
     fprintf(out, "    systemctl enable --now %s\n", shell_quote_word(plan->node->unit, word));
 }
 

@@ -144,6 +144,25 @@ class PlainUnit(Host):
         self.setup_host(*self.WORDS)
         self.assertEqual([self.conf().get(key) for key in ("runtime.driver", "runtime.signs_on", "process.backups")], ["process", "yes", "5"])
 
+    def test_a_different_driver_keeps_how_upgrades_are_made(self):
+        self.setup_host("--chain", "cosmos", "--upgrade-quiet", "no", "--upgrade-checksum", "none",
+                        "--upgrade-at-height", "no")
+        self.setup_host(*self.WORDS)
+        kept = [self.conf().get(f"upgrade.{key}") for key in ("quiet", "checksum", "at_height")]
+        self.assertEqual(kept, ["no", "none", None])
+
+    def type_in_root(self, line):
+        self.assertRegex(line, r"^(sh -c '.*'|rm -f) /etc/systemd/system/noded\S+ +#")
+        subprocess.run(line.replace(" /etc/", f" {self.root}/etc/"), shell=True, check=True)
+
+    def test_the_old_unit_is_barred_until_it_runs_the_node_again(self):
+        bar = self.root / "etc/systemd/system/noded.service.d/stagger.conf"
+        self.type_in_root(self.setup_host(*self.WORDS)["next"][0])
+        self.assertEqual(bar.read_text().split(),
+                         ["[Unit]", "RefuseManualStart=yes", "ConditionPathExists=!/"])
+        self.type_in_root(self.setup_host("--runtime", "systemd")["next"][0])
+        self.assertFalse(bar.exists())
+
     def list_jobs(self):
         return [note for note in self.setup_host(*self.WORDS, "--dry-run")["notes"] if "restarts its node" in note]
 

@@ -20,6 +20,15 @@
       run the role again when that is fixed, or leave that host out with --limit
     quiet: true
 
+# A unit that is only disabled would start a second node at the next `systemctl restart`.
+- name: Keep the node's unit from starting, as setup says
+  ansible.builtin.shell:
+    cmd: "{{ stagger_line }}"
+  loop: "{{ stagger_setup.next | select('match', 'sh -c ') | list }}"
+  loop_control:
+    loop_var: stagger_line
+  changed_when: true
+
 - name: Stop the node's unit
   ansible.builtin.systemd:
     name: "{{ stagger_setup.node.unit }}"
