@@ -10,14 +10,20 @@
 
 bool agent_is_key_release(const struct agent *agent, const struct agent_request *request)
 {
-    return guard_awaits_key_release(agent) && request->question == ASK_UNPAUSE &&
-           !request->keeps_key;
+    return (guard_awaits_key_release(agent) || guard_suspects_spare(agent)) &&
+           request->question == ASK_UNPAUSE && !request->keeps_key;
 }
 
 json_t *agent_refuse_while_key_is_held(const struct agent *agent,
                                        const struct agent_request *request)
 {
     bool would_start = request->question == ASK_REBOOT || request->keeps_key;
+    if (request->question == ASK_REBOOT && request->owner == REQUEST_OF_OPERATOR &&
+        guard_suspects_spare(agent))
+        return json_refusal(COMMAND_REFUSED, CODE,
+                            "a restart could make the node a second signer: %s. Once no other "
+                            "host signs with this key, `stagger unpause` allows restarts again",
+                            status_advise_on_key(agent).text);
     if (!would_start || request->owner != REQUEST_OF_OPERATOR || !guard_awaits_key_release(agent))
         return NULL;
     return json_refusal(COMMAND_REFUSED, CODE, "this does not start the node: %s",

@@ -3,6 +3,7 @@
 
 #include "node/agent/internal.h"
 #include "node/guard/guard.h"
+#include "node/guard/stopped.h"
 #include "node/guard/witness.h"
 
 /* The chain counts as stopped only after this long if no operator has asked for work since its last
@@ -166,7 +167,7 @@ struct coord_node agent_derive_node_state(struct agent *agent)
     const struct node_answer answer =
         agent->follow.blind ? read_answer_from_comparison(agent) : read_answer_from_feed(agent);
     struct height *since = &agent->queries.node_since;
-    if (!answer.given || is_own_process_held_down(agent)) {
+    if (!answer.given || is_own_process_held_down(agent) || stopped_keeps_maintenance(agent)) {
         *since = HEIGHT_NONE;
         return infer_state_without_answer(agent);
     }

@@ -12,6 +12,7 @@
 #include "node/upgrade/target.h"
 #include "node/upgrade/upgrade.h"
 #include "node/state/permit.h"
+#include "node/status/concern_stopped.h"
 
 /* Returns the expected downtime of a request: the given or configured time, plus for a restart the
  * blocks that the node does not sign after it starts. */
@@ -136,10 +137,12 @@ static json_t *refuse_if_node_cannot_restart(const struct agent *agent,
                                              const struct agent_request *request)
 {
     if (agent_is_in_maintenance(agent) && !request->end_maintenance)
-        return json_refusal(COMMAND_REFUSED, coord_reason_code(REASON_BUSY),
-                            "the node is stopped for maintenance, and a restart would end that: "
-                            "`stagger unpause` ends it%s",
-                            request->now ? "" : ", or pass --end-maintenance");
+        return json_refusal(
+            COMMAND_REFUSED, coord_reason_code(REASON_BUSY),
+            "the node is %s maintenance, and a restart would end that: "
+            "`stagger unpause` ends it%s",
+            status_deny_stop(agent) || agent_get_own_node(agent)->answers ? "in" : "stopped for",
+            request->now ? "" : ", or pass --end-maintenance");
     if (!agent->runtime || !runtime_traits(agent->runtime)->starts)
         return json_refusal(
             COMMAND_REFUSED, "no-runtime",

@@ -3,6 +3,9 @@
 
 #include "node/agent/internal.h"
 #include "node/group/group.h"
+#include "node/home/databases.h"
+#include "node/home/holder.h"
+#include "node/home/places.h"
 #include "node/runtime/services.h"
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/steps.h"
@@ -27,15 +30,26 @@ static void end_when_seen(struct agent *agent, bool ok, const char *text)
     wake_set(agent->node.wake, down_ms);
 }
 
+/* Explains that a node still answers after the stop, and names its process if that can be seen. */
+static const char *explain_vain_stop(const struct agent *agent, char text[RUNTIME_TEXT_MAX])
+{
+    if (!runtime_traits(agent->runtime)->starts)
+        return "this validator's turn has passed, and the node was not stopped; with "
+               "runtime.driver = none do it at once: `stagger pause --reason TEXT --wait && "
+               "systemctl stop NODE`";
+    const char *home = place_home(agent->settings);
+    const struct holder holder = holder_describe(home ? databases_find_holder(home) : 0);
+    return text_fit(text, RUNTIME_TEXT_MAX,
+                    "the node was stopped, but one still answers at chain.node: something else "
+                    "runs it%s%s; end that, and let runtime.driver start the node",
+                    holder.pid ? ", as " : " (`ps aux | grep start`)", holder.text);
+}
+
 /* A unit may have left its node behind, and another one may be started beside it. Whoever still answers after a while was not
  * stopped. Without a driver that is its operator's to do. */
 static void look_silent(struct agent *agent)
 {
-    static const char *const spoken[] = {
-        "the node was stopped, but one still answers at chain.node: something else runs it (`ps "
-        "aux | grep start`); end that, and let runtime.driver start the node",
-        "this validator's turn has passed, and the node was not stopped; with runtime.driver = "
-        "none do it at once: `stagger pause --reason TEXT --wait && systemctl stop NODE`"};
+    char why[RUNTIME_TEXT_MAX];
     const struct feed_own *own = agent_get_own_node(agent);
     int64_t since_ms = zclock_mono() - agent->node.stopped_ms;
     bool speaks = own->answers, none = !runtime_traits(agent->runtime)->starts;
@@ -46,7 +60,7 @@ static void look_silent(struct agent *agent)
     }
     speaks = speaks && own->seen_ms > agent->node.stopped_ms + SILENT_MS / 2;
     agent->node.stopped_ms = 0;
-    end_when_seen(agent, !speaks, speaks ? spoken[none] : agent->node.text);
+    end_when_seen(agent, !speaks, speaks ? explain_vain_stop(agent, why) : agent->node.text);
 }
 
 /* Ends a start that has failed, once the node's log has shown whether its remote signer is to blame. */

@@ -4,6 +4,7 @@
 #include "node/agent/internal.h"
 #include "node/feed/turns.h"
 #include "node/state/permit.h"
+#include "node/status/concern_stopped.h"
 
 json_t *agent_open_draw_turns_json(const struct agent *agent)
 {
@@ -116,7 +117,8 @@ const char *agent_open_draw_judge_stop(const struct agent *agent, int64_t expect
     enum coord_reason against = coord_may_stop(&agent->core, view);
     struct agent_permit permit = permit_decide(agent, expected_ms);
     if (agent_is_away(agent) && agent->core.memory.step != STEP_STOP)
-        return "the node is stopped, in this validator's turn";
+        return status_deny_stop(agent) ? status_deny_stop(agent)
+                                       : "the node is stopped, in this validator's turn";
     if (agent_is_away(agent) && !permit.why.code)
         return "it is this validator's turn: stop the node now";
     if (agent_is_away(agent))

@@ -193,7 +193,7 @@ json_t *undo_resolve_request(const struct agent *agent, struct agent_request *re
     enum life_undo answer = life_judge_undo(&agent->owner.life, &sight, &wish);
     if (answer == UNDO_NOT_ACROSS_UPGRADE)
         return refuse_across_upgrade(agent);
-    if (guard_awaits_key_release(agent))
+    if (guard_awaits_key_release(agent) || guard_suspects_spare(agent))
         return agent_refuse_while_key_is_held(agent,
                                               &(struct agent_request){.question = ASK_REBOOT});
     if (answer == UNDO_IS_UNDER_WAY)

@@ -7,6 +7,7 @@
 #include "node/agent/wait_step.h"
 #include "node/base/json_value.h"
 #include "node/rollcall/rollcall.h"
+#include "node/status/concern_stopped.h"
 #include "node/status/follower.h"
 #include "node/guard/guard.h"
 
@@ -41,6 +42,10 @@ static json_t *judge_out(const struct agent *agent, const struct agent_waiter *w
     bool by_hand = m->errand == ERRAND_MAINTENANCE;
     if (by_hand && agent->owner.doing.cause == CAUSE_HEIGHT)
         return NULL; /* the switch is still copying or changing the files that he would work on */
+    if (by_hand && stopped_get_verdict(agent) == STOPPED_EXITING)
+        return NULL;
+    if (by_hand && status_deny_stop(agent))
+        return failed("node", status_explain_running_node(agent).text);
     if (agent_is_away(agent) && agent_is_follower(agent) && (by_hand || !waiter->commanded))
         return reached("out", status_compute(agent).sentence);
     if (agent_is_away(agent) && by_hand)

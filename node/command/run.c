@@ -18,6 +18,7 @@
 #include "node/keys/account_open.h"
 #include "node/notify/notify.h"
 #include "node/settings/snapshot.h"
+#include "node/setup/handover.h"
 #include "node/base/signals.h"
 #include "proto/base/utc.h"
 #include "node/base/rights.h"
@@ -173,6 +174,7 @@ static bool open_all(struct run *run, struct fault *fault)
                                   .notify = on_notify,
                                   .say = on_say,
                                   .anew = on_anew,
+                                  .list_old_units = handover_list_for_agent,
                                   .owner = run};
     zsys_handler_set(NULL); /* signals are ours */
     run->loop = zloop_new();

@@ -1,6 +1,8 @@
 /* Opens, closes and polls the parts of the guard (guard.h). */
 #include "node/guard/guard.h"
 
+#include "node/guard/stopped.h"
+
 bool guard_open(struct agent *agent, struct fault *fault)
 {
     guard_load_trial(agent);
@@ -8,6 +10,7 @@ bool guard_open(struct agent *agent, struct fault *fault)
         agent->guard.trial.proof_height = guard_find_proof_height(agent);
     guard_load_failure_cause(agent);
     guard_load_signing_copy(agent);
+    stopped_open(agent);
     return guard_open_key(agent, fault);
 }
 
@@ -17,6 +20,7 @@ void guard_close(struct agent *agent)
         guard_save_trial(agent);
     guard_close_signing(agent);
     guard_close_key(agent);
+    stopped_close(agent);
     guard_forget_version_name(agent);
     node_log_close(&agent->guard.cause.log);
 }
@@ -39,6 +43,7 @@ void guard_poll(struct agent *agent)
     facts->is_in_sync = facts->is_silent = false;
     if (!agent->runtime)
         return;
+    stopped_poll(agent);
     if (agent->life.suspended) { /* coord/UPGRADE.md decides on all but the key */
         guard_poll_signing_state(agent, false);
         guard_poll_key(agent);

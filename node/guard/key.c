@@ -93,9 +93,32 @@ bool guard_awaits_key_release(const struct agent *agent)
            (agent->guard.key.is_in_doubt && agent->guard.key.is_local);
 }
 
+bool guard_suspects_spare(const struct agent *agent)
+{
+    const struct guard_key *key = &agent->guard.key;
+    return key->is_local && key->history.is_file_unused && key->history.latest.has_file &&
+           !key->is_path_new && !key->is_unused_file_accepted && !guard_awaits_key_release(agent) &&
+           (agent->guard.progress.answers || guard_is_node_seen_running(agent));
+}
+
+/* Returns whether the operator waits for a turn, and no upgrade or setting needs that turn too. */
+static bool is_only_operator_waiting(const struct requests *requests)
+{
+    bool waits = false;
+    for (uint32_t i = 0; i < requests->count; i++) {
+        if (requests->list[i].stage != REQUEST_WAITING)
+            continue;
+        if (requests->list[i].owner != REQUEST_OF_OPERATOR)
+            return false;
+        waits = true;
+    }
+    return waits;
+}
+
 bool guard_bars_restart(const struct agent *agent)
 {
-    return guard_awaits_key_release(agent) && !guard_signs_elsewhere(agent);
+    return (guard_awaits_key_release(agent) && !guard_signs_elsewhere(agent)) ||
+           (guard_suspects_spare(agent) && is_only_operator_waiting(&agent->owner.requests));
 }
 
 bool guard_does_second_signer_run(const struct agent *agent)
@@ -176,6 +199,7 @@ void key_end_reading(struct agent *agent, const struct key_reading *reading)
     key_take_reading(&key->history, reading);
     judge_history(agent);
     if (key->history.is_file_unused != was_unused) {
+        key->is_unused_file_accepted = false;
         if (!was_unused)
             judge_unused_file(agent);
         key_save_record(agent);

@@ -1,6 +1,6 @@
 /* Stores in key.json what the agent has seen of its key signing elsewhere, so that it lasts until the operator acts.
  *
- *     {"version":1,"settled_ms":0,"state_unused":false,"in_doubt":false,
+ *     {"version":1,"settled_ms":0,"state_unused":false,"in_doubt":false,"unused_accepted":false,
  *      "elsewhere":{"key":"<40 hex digits>","height":812,"time_ms":...,"member":"","marked":true}}
  *
  * While it has evidence, the empty file `signs-elsewhere` lies next to it. Release 0.2.0 had only that file, and scripts remove it to
@@ -40,6 +40,7 @@ void key_save_record(struct agent *agent)
         json_pack("{s:i, s:I, s:b, s:b, s:o?}", "version", 1, "settled_ms",
                   (json_int_t)key->history.settled_until.ms, "state_unused",
                   key->history.is_file_unused, "in_doubt", key->is_in_doubt, "elsewhere", evidence);
+    json_set(object, "unused_accepted", json_boolean(key->is_unused_file_accepted));
     key->is_unsaved = !json_save(agent_dir(agent), NAME, object, NULL);
 }
 
@@ -53,6 +54,7 @@ void key_load_record(struct agent *agent)
     key->history.settled_until.ms = in_number(kept, "settled_ms");
     key->history.is_file_unused = in_bool(kept, "state_unused");
     key->is_in_doubt = in_bool(kept, "in_doubt");
+    key->is_unused_file_accepted = in_bool(kept, "unused_accepted");
     seen->is_open = json_is_object(evidence) || has_mark(agent);
     seen->is_marked = in_bool(evidence, "marked");
     snprintf(seen->key, sizeof seen->key, "%s", in_text(evidence, "key"));
@@ -88,5 +90,6 @@ void guard_release_key(struct agent *agent)
     struct instant last = key->evidence.signature.time;
     key->evidence = (struct key_evidence){.is_open = false};
     key->is_in_doubt = false;
+    key->is_unused_file_accepted = key->history.is_file_unused;
     guard_settle_signatures(agent, last.ms > agent_now().ms ? last : agent_now());
 }

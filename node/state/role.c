@@ -50,6 +50,6 @@ const char *role_describe_reason(const struct agent *agent, enum coord_reason re
     if (agent_is_follower(agent) && reason == REASON_NOT_PAUSED)
         return "this node is not in maintenance: there is nothing to unpause";
     if (agent_is_follower(agent) && reason == REASON_AT_WORK)
-        return "this node is stopped for work by hand; `stagger unpause` ends that";
+        return "this node is paused for work by hand; `stagger unpause` ends that";
     return coord_reason_sentence(reason);
 }

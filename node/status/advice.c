@@ -46,6 +46,9 @@ struct advice advise_restart(const struct agent *agent)
 {
     if (guard_is_signer_away(agent))
         return (struct advice){.text = "bring its remote signer back, as no restart helps before"};
+    if (guard_suspects_spare(agent))
+        return (struct advice){.text = "once no other host signs with its key, run `stagger "
+                                       "unpause`, and then restart it"};
     struct advice advice = advise_if_safe(agent, SHELL_LINE("stagger", "reboot"), " restarts it");
     if (*advice.text && agent->alarm.might_migrate_unseen) /* no remedy to type without a look */
         return (struct advice){

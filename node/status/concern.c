@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/status/concern_stopped.h"
 #include "node/status/follower.h"
 #include "node/status/status.h"
 #include "node/notify/brief.h"
@@ -33,6 +34,7 @@ struct concerns *concerns_collect(const struct agent *agent)
 {
     struct concerns *all = calloc(1, sizeof *all);
     assert(all);
+    concerns_check_stopped(agent, all);
     concerns_check_node(agent, all);
     concerns_check_signing_file(agent, all);
     if (agent_is_follower(agent))

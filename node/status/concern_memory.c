@@ -8,6 +8,7 @@
 #include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/status/concern.h"
+#include "node/status/concern_stopped.h"
 #include "node/status/status.h"
 #include "node/upgrade/agreed.h"
 
@@ -121,9 +122,11 @@ void concerns_add_from_before_restart(const struct agent *agent, struct concerns
         const struct known_concern *known = &memory->now[i];
         bool is_ours = known->kind == MESSAGE_NODE || known->kind == MESSAGE_AWAY ||
                        known->kind == MESSAGE_SIGNING;
-        /* Evidence of a second signer is stored, so without it the operator has ended that concern. */
-        bool is_known =
-            (all->known >> known->kind & 1) || strcmp(known->about, CONCERN_ELSEWHERE) == 0;
+        /* Evidence of a second signer is stored, so without it the operator has ended that concern.
+         * Whether a stopped node runs is looked up at once. */
+        bool is_known = (all->known >> known->kind & 1) ||
+                        strcmp(known->about, CONCERN_ELSEWHERE) == 0 ||
+                        strcmp(known->about, CONCERN_RUNS) == 0;
         if (!known->is_earlier || !is_ours || known->level < MESSAGE_CRITICAL || is_known ||
             concern_has_error(all, known->kind))
             continue;

@@ -8,6 +8,7 @@
 #include "node/guard/guard.h"
 #include "node/rollcall/rollcall.h"
 #include "node/status/concern.h"
+#include "node/status/concern_stopped.h"
 #include "node/status/follower.h"
 #include "node/status/standing.h"
 #include "node/status/status.h"
@@ -107,9 +108,11 @@ static const char *describe_state(const struct agent *agent, const struct valida
     enum coord_state state = agent->core.memory.state;
     bool out = status->set == SET_OUT;
     if (guard_signs_elsewhere(agent))
-        return guard_does_second_signer_run(agent)
+        return guard_does_second_signer_run(agent) || stopped_get_verdict(agent) == STOPPED_RUNS
                    ? "its node still runs, although its key has signed elsewhere"
                    : "its node is not started, since its key has signed elsewhere";
+    if (status_deny_stop(agent))
+        return status_deny_stop(agent);
     if (owner_is_restarting(&agent->owner))
         return "its node is being restarted, without a turn";
     if (owner_repeats_start(&agent->owner) && agent_node_is_wanted(agent))

@@ -2,6 +2,7 @@
  * test_agent_store.c. They have separate tests. */
 #include "node/agent/restart.h"
 #include "node/guard/guard.h"
+#include "node/guard/stopped.h"
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/target.h"
 #include "node/upgrade/steps.h"
@@ -68,6 +69,36 @@ void guard_note_start(void *a)
 }
 
 bool guard_signs_elsewhere(const struct agent *a)
+{
+    (void)a;
+    return false;
+}
+
+bool guard_suspects_spare(const struct agent *a)
+{
+    (void)a;
+    return false;
+}
+
+enum stopped_verdict stopped_get_verdict(const struct agent *a)
+{
+    (void)a;
+    return STOPPED_NOT_EXPECTED;
+}
+
+struct holder stopped_get_holder(const struct agent *a)
+{
+    (void)a;
+    return holder_describe(0);
+}
+
+const char *stopped_get_old_unit(const struct agent *a)
+{
+    (void)a;
+    return "";
+}
+
+bool stopped_keeps_maintenance(const struct agent *a)
 {
     (void)a;
     return false;

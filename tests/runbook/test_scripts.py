@@ -9,6 +9,7 @@ SCRIPTS = {
     "runbook_follower": "tests.runbook.play follower",
     "runbook_network": "tests.runbook.play network",
     "runbook_outage": "tests.runbook.play outage",
+    "runbook_stopped": "tests.runbook.play stopped",
     "runbook_upgrade": "tests.runbook.play upgrade",
     "runbook_validator": "tests.runbook.play validator",
 }
