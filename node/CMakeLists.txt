@@ -95,6 +95,7 @@ add_library(stagger_node STATIC
     backup/held_room.c
     backup/linked_program.c
     backup/outside.c
+    backup/recorded.c
     backup/reserve.c
     backup/restore.c
     backup/restore_earlier.c

@@ -7,6 +7,7 @@ stagger_test(test_reply_changes SOURCES test_reply_changes.c reply_flat.c LIBS s
 stagger_test(test_reply_forks SOURCES test_reply_forks.c LIBS stagger_node)
 stagger_test(test_rpc SOURCES test_rpc.c rpc_process.c LIBS stagger_node)
 stagger_test(test_rpc_parse SOURCES test_rpc_parse.c LIBS stagger_node)
+stagger_test(test_pace SOURCES test_pace.c LIBS stagger_node)
 stagger_test(test_rpc_pace SOURCES test_rpc_pace.c LIBS stagger_node)
 stagger_test(test_light_fixtures SOURCES test_light_fixtures.c LIBS stagger_node)
 stagger_test(test_rollcall SOURCES test_rollcall.c LIBS stagger_node)

@@ -1,0 +1,89 @@
+/* Tests how blocks become time on a chain that can idle, and the verdict on a version there. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "coord/verdict.h"
+#include "node/state/pace.h"
+
+#define BLOCK_MS 5000
+#define EMPTY_MS 600000
+
+static struct pace_facts make_even_blocks(int64_t gap_ms)
+{
+    struct pace_facts facts = {
+        .median_ms = gap_ms, .default_ms = BLOCK_MS, .may_idle = true, .is_idle_kind = true};
+    while (facts.gap_count < 40)
+        facts.gaps_ms[facts.gap_count++] = gap_ms;
+    return facts;
+}
+
+static void a_burst_does_not_set_the_idle_pace(void **state)
+{
+    (void)state;
+    struct pace_facts facts = make_even_blocks(BLOCK_MS);
+    assert_int_equal(pace_derive(&facts).idle_ms, BLOCK_MS);
+    facts.silent_ms = 30000;
+    assert_int_equal(pace_derive(&facts).idle_ms, EMPTY_MS);
+    facts.silent_ms = 0;
+    facts.interval_ms = EMPTY_MS / 2;
+    assert_int_equal(pace_derive(&facts).idle_ms, EMPTY_MS / 2);
+    assert_int_equal(pace_expect_block_ms(pace_derive(&facts), 10), BLOCK_MS);
+    facts.may_idle = false;
+    assert_false(pace_is_uneven(pace_derive(&facts)));
+}
+
+static void a_rest_does_not_set_the_busy_pace(void **state)
+{
+    (void)state;
+    struct pace_facts facts = make_even_blocks(EMPTY_MS);
+    assert_int_equal(pace_derive(&facts).busy_ms, BLOCK_MS);
+    facts.gaps_ms[7] = 2000;
+    assert_int_equal(pace_derive(&facts).busy_ms, 2000);
+    assert_int_equal(pace_derive(&facts).idle_ms, EMPTY_MS);
+}
+
+/* Returns the verdict on a node that answers and shows this for so many seconds. */
+static enum verdict judge_for(struct verdict_sight sight, int64_t seconds)
+{
+    const struct verdict_account account = {.budget = VERDICT_NO_BUDGET};
+    struct verdict_evidence evidence = {.has_opened = false};
+    enum verdict verdict = VERDICT_OPEN;
+    sight.answers = true;
+    sight.limit_ms = EMPTY_MS;
+    for (sight.now.ms = 1000; sight.now.ms <= 1000 * seconds; sight.now.ms += 1000)
+        verdict = verdict_judge(&account, &evidence, &sight);
+    return verdict;
+}
+
+static void a_failure_counts_only_if_others_continue(void **state)
+{
+    (void)state;
+    struct verdict_sight sight = {.chain = VERDICT_CHAIN_IDLES, .has_logged_failure = true};
+    assert_int_equal(judge_for(sight, 60), VERDICT_OPEN);
+    sight.has_failed_alone = true;
+    assert_int_equal(judge_for(sight, 10), VERDICT_OPEN);
+    assert_int_equal(judge_for(sight, 60), VERDICT_CONSENSUS_FAILURE);
+}
+
+static void a_version_passes_only_after_a_block(void **state)
+{
+    (void)state;
+    struct verdict_sight sight = {.chain = VERDICT_CHAIN_IDLES, .is_in_sync = true};
+    assert_int_equal(judge_for(sight, 900), VERDICT_PASSED);
+    sight.is_untried = true;
+    assert_int_equal(judge_for(sight, 900), VERDICT_OPEN);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_burst_does_not_set_the_idle_pace),
+        cmocka_unit_test(a_rest_does_not_set_the_busy_pace),
+        cmocka_unit_test(a_failure_counts_only_if_others_continue),
+        cmocka_unit_test(a_version_passes_only_after_a_block),
+    };
+    return cmocka_run_group_tests_name("pace", tests, NULL, NULL);
+}
