@@ -19,6 +19,7 @@ add_library(stagger_coord STATIC
     lots.c
     member.c
     open.c
+    outlook.c
     owner.c
     placing.c
     preview.c

@@ -243,7 +243,8 @@ static void on_node_answered(struct attempt_step *c)
     if (!is_started(c->m) || c->m->answered)
         return;
     c->m->answered = c->dirty = true;
-    if (!c->m->stalled)
+    bool is_restart_in_wait = c->m->ends > 0 && ladder_awaits_fix(c->l);
+    if (!c->m->stalled && !is_restart_in_wait)
         c->m->since = c->event->now;
 }
 

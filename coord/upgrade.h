@@ -138,6 +138,8 @@ struct ladder_policy {
     bool vouches;          /* the operator must confirm a genesis if agents hold too little power */
     bool is_follower;      /* the node is not a validator, and hears no agents */
     struct height reached; /* by the old version here, which can still catch up; or HEIGHT_NONE */
+    /* The chain was seen to have records that a genesis would lose. */
+    bool has_unexported_records;
 };
 
 struct ladder_policy ladder_policy_default(void);
@@ -301,6 +303,9 @@ struct instant ladder_deadline(const struct ladder *ladder);
 /* Returns when the agent will report STALLED if no block comes, or INSTANT_NEVER if it already
  * does or cannot. */
 struct instant ladder_patience(const struct ladder *ladder);
+/* Returns whether the node was launched on the data of the halt, and the next attempt would lose
+ * records. Its exits are then no reason to report STALLED before the enrolment time is over. */
+bool ladder_awaits_fix(const struct ladder *ladder);
 
 const struct ladder_memory *ladder_memory(const struct ladder *ladder);
 /* Returns whether a memory that was read from a journal could have been written by

@@ -333,7 +333,7 @@ static void update_stalled_claim(struct attempt_step *c)
     struct ladder_memory *m = c->m;
     bool may = rules_may_stall(c->l) && m->state != LADDER_STOPPING && m->state != LADDER_FAILED;
     bool due = m->given_up || m->state == LADDER_BARRED || rules_hindered(c) ||
-               (is_started(m) && m->ends >= STARTS_MAX) ||
+               (is_started(m) && m->ends >= STARTS_MAX && !ladder_awaits_fix(c->l)) ||
                c->event->now.ms >= rules_patience(c->l).ms;
     if (!m->stalled && may && due) {
         m->stalled = c->dirty = c->tell = true;

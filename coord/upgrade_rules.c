@@ -113,6 +113,13 @@ bool rules_hindered(const struct attempt_step *c)
     return m->seen.n == 0 && roll_third(c->roll, power_of_others(c, ROLL_HINDERED) + own);
 }
 
+bool ladder_awaits_fix(const struct ladder *l)
+{
+    const struct ladder_memory *m = &l->memory;
+    return l->policy->has_unexported_records && is_started(m) && ladder_here(l).form == FORM_DATA &&
+           ladder_rung(m->plan.kind, m->last, l->policy->trial, m->attempt + 1).form != FORM_DATA;
+}
+
 bool rules_may_stall(const struct ladder *l)
 {
     const struct ladder_memory *m = &l->memory;

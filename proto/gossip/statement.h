@@ -37,6 +37,16 @@ enum statement_missing {
     STATEMENT_NO_RETURN = 32, /* a remote signer keeps it from leaving an attempt; only a warning */
 };
 
+/* The two highest bits of `missing` say whether a KIRA host would act without a person. Agents of
+ * 0.4.0 and earlier send neither, and ignore both. */
+#define STATEMENT_INTENT_MASK 192
+enum statement_intent {
+    STATEMENT_UNTOLD = 0,
+    STATEMENT_CONFIRMED = 64,
+    STATEMENT_UNCONFIRMED = 128,
+    STATEMENT_REHEARSAL_FAILED = 192,
+};
+
 struct statement {
     uint8_t plan[STATEMENT_PLAN_SIZE];
     struct roll_record words;
