@@ -5,6 +5,7 @@
 
 #include "proto/base/encoding.h"
 #include "sim/devnet/block.h"
+#include "sim/devnet/node/unexported.h"
 #include "sim/devnet/node/heights.h"
 #include "sim/devnet/node/rpc_internal.h"
 
@@ -212,6 +213,8 @@ json_t *rpc_abci_query(struct rpc_call *call)
     const char *name = path->given ? (const char *)path->bytes : "";
     if (strcmp(name, NODE_HALT_CONFIG_QUERY) == 0) {
         answer.data = node_halt_encode_config(&call->rpc->halt, &answer.data_size);
+        answer.height = (int64_t)model_height(app_model(call->rpc->ledger->app)).n;
+    } else if (node_unexported_answer(call->rpc->dir, name, data->bytes, data->size, &answer)) {
         answer.height = (int64_t)model_height(app_model(call->rpc->ledger->app)).n;
     } else {
         app_query(call->rpc->ledger->app, name, data->bytes, data->size, call->args[2].number,
