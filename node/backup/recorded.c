@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
-#include "proto/base/text.h"
+#include "proto/base/shown.h"
 
 #define FILE_NAME "backup-folders.json"
 #define KEPT 4 /* a rollback needs that of the trial, or that of the latest patch that has passed */
