@@ -62,6 +62,13 @@ bool guard_lacks_latest_block(const struct agent *agent)
                                                                      guard_chain_height(agent));
 }
 
+bool guard_shows_failure(const struct agent *agent)
+{
+    return (guard_is_crashing(agent) && !agent->guard.progress.answers) ||
+           agent->guard.cause.line.kind != FAILURE_NONE || guard_is_signer_away(agent) ||
+           guard_is_behind_resting_chain(agent);
+}
+
 bool guard_has_failed_alone(const struct agent *agent)
 {
     return agent->guard.cause.line.kind == FAILURE_CONSENSUS && !is_halt_planned(agent) &&

@@ -1,6 +1,8 @@
 /* Opens, closes and polls the parts of the guard (guard.h). */
 #include "node/guard/guard.h"
 
+#include "node/guard/evidence.h"
+
 #include "node/guard/stopped.h"
 
 bool guard_open(struct agent *agent, struct fault *fault)
@@ -23,6 +25,7 @@ void guard_close(struct agent *agent)
     stopped_close(agent);
     guard_forget_version_name(agent);
     node_log_close(&agent->guard.cause.log);
+    node_log_close(&agent->guard.signing_errors.log);
 }
 
 /* A maintenance makes a failed turn history, and any step of a later change begins a new one. */
@@ -51,6 +54,7 @@ void guard_poll(struct agent *agent)
     }
     guard_poll_progress(agent);
     guard_find_failure_cause(agent);
+    guard_poll_signing_errors(agent);
     facts->is_in_sync = guard_is_node_in_sync(agent);
     facts->has_logged_failure =
         agent->guard.cause.line.kind != FAILURE_NONE || guard_is_signer_away(agent);

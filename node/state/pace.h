@@ -13,7 +13,7 @@
 
 #include "coord/view.h"
 
-#define PACE_REST_MS 60000 /* if a chain that can idle takes so long for a block, it has rested */
+#define PACE_REST_MS 120000 /* if a chain that can idle takes so long for a block, it has rested */
 
 struct agent;
 

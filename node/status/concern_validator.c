@@ -4,6 +4,7 @@
 
 #include "node/feed/turns.h"
 #include "node/driver/remedy.h"
+#include "node/guard/evidence.h"
 #include "node/runtime/services.h"
 #include "node/status/concern.h"
 #include "node/status/planned.h"
@@ -88,8 +89,12 @@ static void report_not_signing(const struct agent *agent, enum message_kind kind
         return;
     concern_restore_start_time(agent, concern);
     concern_set_remedy(agent, concern, why.remedy);
-    text_fit(concern->text, sizeof concern->text, "%s has signed nothing since %s: %s",
+    const struct feed_validator known = status_get_validator(agent, agent->core.self);
+    bool votes_nil = feed_has_voted_nil(&known, view_head(agent_view(agent)));
+    text_fit(concern->text, sizeof concern->text, "%s %s %s: %s",
              *agent->self.moniker ? agent->self.moniker : "this validator",
+             votes_nil ? "votes for nil, and has voted for no block since"
+                       : "has signed nothing since",
              format_clock_time(concern->since_ms, time), why.text);
 }
 
@@ -332,6 +337,8 @@ static struct advice explain_out_of_set(const struct agent *agent)
             "its node has halted for upgrade %.60s, and the others continue without it: `stagger "
             "upgrade go` installs it",
             missed);
+    } else if (agent->core.own.by_trustees && agent->core.told != REASON_TRUSTEES) {
+        why = advise_on_core_reason(agent, REASON_TRUSTEES);
     } else if (agent->core.own.status == COORD_JAILED) { /* whatever else holds the turn up */
         why = advise_on_core_reason(agent, REASON_JAILED);
         if (agent_is_in_maintenance(agent) && settings_watches_only(agent->settings) &&
@@ -401,6 +408,8 @@ static const char *name_penalty(const struct agent *agent)
         return "jailed";
     if (agent->core.own.status == COORD_INACTIVE)
         return "inactive";
+    if (agent->core.own.by_trustees)
+        return "disabled";
     const char *standing = concern_find_recent(agent, MESSAGE_AWAY); /* as just after an unjail */
     return standing ? standing : "";
 }
@@ -430,9 +439,9 @@ static void check_set_membership(const struct agent *agent, struct concerns *all
         return;
     }
     /* in a turn as well: whatever the node was to become, the chain has had enough */
-    bool inactive =
-        ready && !agent_in_set(agent) && agent->core.own.known &&
-        (agent->core.own.status == COORD_INACTIVE || agent->core.own.status == COORD_JAILED);
+    bool inactive = ready && !agent_in_set(agent) && agent->core.own.known &&
+                    (agent->core.own.status == COORD_INACTIVE ||
+                     agent->core.own.status == COORD_JAILED || agent->core.own.by_trustees);
     bool is_excluded =
         inactive || (ready && settings_watches_only(agent->settings) && !agent_in_set(agent));
     if (!is_excluded)
@@ -631,7 +640,9 @@ static void report_retried_step(const struct agent *agent, struct concerns *all)
                        concern_add(all, MESSAGE_FAILED,
                                    overrun ? MESSAGE_CRITICAL : MESSAGE_WARNING, overrun ? "!" : "",
                                    0, "try %" PRIu32 "%s of %s has failed%s%s; %s", m->attempts, of,
-                                   back ? "the return to its previous version" : "its turn",
+                                   back && !guard_is_plain_restart(agent)
+                                       ? "the return to its previous version"
+                                       : "its turn",
                                    *why ? ": " : "", why, next),
                        remedy);
 }
@@ -641,9 +652,13 @@ static const char *describe_return(const struct agent *agent)
 {
     const struct trial_record *record = &agent->guard.trial.record;
     if (agent->core.memory.step == STEP_RESTORE || life_keeps_previous(&agent->owner.life))
-        return "the previous version is being restored";
-    return record->is_unrestored ? "so did the restore command (check which version runs)"
-                                 : "the node is back in its previous state";
+        return guard_is_plain_restart(agent) ? "the node is being started again"
+                                             : "the previous version is being restored";
+    if (record->is_unrestored)
+        return "so did the restore command (check which version runs)";
+    return status_is_version_working(agent) && !guard_shows_failure(agent)
+               ? "the node is back in its previous state"
+               : "the node does not work yet";
 }
 
 /* Reports that the last turn failed, until the operator moves on. It does not advise a version

@@ -201,7 +201,8 @@ def ended(fleet, orders):
     turns = collections.Counter(who for _, who in record.happened())
     assert set(turns) == record.sets[1], "somebody never had a turn"
     # a node was killed at that moment, or three times in a minute
-    fleet.quiet(but="broken: (step failed|the new version has exited|restoring the previous version)")
+    fleet.quiet(but="broken: (step failed|the new version has exited|restoring the previous version"
+                    "|the node has exited after its restart|the restart has failed)")
     fleet.heard()
     fleet.replay()
     print(f"{figures}; {min(turns.values())} to {max(turns.values())} turns each, "
