@@ -152,6 +152,14 @@ static void on_health_start(struct command *command, bool ok, const char *text)
     }
 }
 
+/* Returns whether the node neither answers nor holds its databases. That outweighs command.health,
+ * which might only look at a supervisor or a proxy. */
+static bool is_node_seen_down(const struct command *command)
+{
+    const char *home = place_home(command->settings);
+    return home && command->facts->is_silent && !databases_are_locked(home);
+}
+
 static void on_health(void *driver, bool ok, const char *text)
 {
     struct command *command = driver;
@@ -160,7 +168,8 @@ static void on_health(void *driver, bool ok, const char *text)
     command->expects_node &= !ok || stale;
     if ((command->doing == DOING_HEALTH || command->doing == DOING_LOOK) && stale) {
         health_ask(command);
-    } else if (command->doing == DOING_LOOK && ok && command->owes_start) {
+    } else if (command->doing == DOING_LOOK && ok &&
+               (command->owes_start || is_node_seen_down(command))) {
         command->was_running = true;
         start(command);
     } else if (command->doing == DOING_LOOK && ok) {

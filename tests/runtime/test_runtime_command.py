@@ -115,6 +115,16 @@ class Commands(unittest.TestCase):
             self.assertIn("already running", tool.step("start"))
             self.assertEqual(world.called(), ["reinit", "start"])
 
+    def test_health_does_not_stand_in_for_a_node_that_is_seen_down(self):
+        with World() as world:
+            (world.home / "data/state.db").mkdir(parents=True)
+            world.agent.chmod(0o700)
+            tool = world.commands(f"--process-home={world.home}", "--command-health=true")
+            tool.ask("supervise", "changed up")
+            tool.say("silent yes")
+            self.assertIn("ended start ok", tool.step("start"))
+            self.assertEqual(world.called(), ["start"])
+
     def test_a_node_that_starts_between_the_steps(self):
         """A hook or a supervisor has done that. One from before the installation has the old version."""
         for before, said in (("start", "ended start ok"), ("reinit", "progress it is not started")):
