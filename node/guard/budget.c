@@ -277,7 +277,7 @@ static bool is_chain_seen_still(const struct agent *agent)
     enum verdict_chain chain = guard_judge_chain(agent);
     bool follows = progress->answers && !progress->catches_up && !guard_lacks_latest_block(agent);
     return chain == VERDICT_CHAIN_HALTED || (chain == VERDICT_CHAIN_IDLES && follows) ||
-           guard_is_at_upgrade(agent) || guard_trial_awaits_chain(agent);
+           guard_is_at_upgrade(agent) || guard_sees_halt_continue(agent);
 }
 
 /* Drops the count of the old chain's blocks. It begins again when the agent follows the new one. */

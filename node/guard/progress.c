@@ -373,6 +373,14 @@ static uint64_t estimate_blocks_within(const struct agent *agent, int64_t ms)
     return reported + (uint64_t)((zclock_mono() - others->heard_ms) / agent_pace_ms(agent));
 }
 
+bool guard_sees_halt_continue(const struct agent *agent)
+{
+    const struct guard_progress *progress = &agent->guard.progress;
+    bool has_source = progress->answers || witness_is_fresh(&progress->others) ||
+                      witness_is_fresh(&agent->witnesses.members);
+    return has_source && guard_trial_awaits_chain(agent);
+}
+
 uint64_t guard_count_unseen_blocks(const struct agent *agent, struct instant since)
 {
     const struct guard_progress *progress = &agent->guard.progress;
@@ -383,7 +391,7 @@ uint64_t guard_count_unseen_blocks(const struct agent *agent, struct instant sin
                     progress->peers.height < progress->height + AHEAD_BLOCKS;
     enum verdict_chain chain = guard_judge_chain(agent);
     int64_t ms = instant_since(agent_now(), since);
-    if (ms <= 0 || is_fed || chain == VERDICT_CHAIN_HALTED || guard_trial_awaits_chain(agent) ||
+    if (ms <= 0 || is_fed || chain == VERDICT_CHAIN_HALTED || guard_sees_halt_continue(agent) ||
         (follows && chain == VERDICT_CHAIN_IDLES))
         return 0;
     if ((progress->answers && is_level) ||

@@ -69,4 +69,8 @@ uint64_t guard_chain_height_without_group(const struct agent *agent);
  * seen beyond that halt. The lack of blocks does not count against it then. */
 bool guard_trial_awaits_chain(const struct agent *agent);
 
+/* Returns whether, in addition, a node answers that would show the end of that halt. Without one,
+ * missed blocks are estimated by the clock, since the chain might have continued. */
+bool guard_sees_halt_continue(const struct agent *agent);
+
 #endif
