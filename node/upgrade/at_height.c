@@ -59,6 +59,22 @@ bool at_height_name_version(struct agent *agent, const char *target, struct faul
     return true;
 }
 
+/* Returns whether the node's data still ask for the switch that has begun. upgrade-info.json is
+ * whole before the node is stopped (H3), so data without it have been put there since. */
+static bool do_data_need_switch(const struct agent *agent)
+{
+    const struct life *life = &agent->owner.life;
+    const struct height_facts *facts = &agent->upgrade->at_height.facts;
+    if (life_is_about(life, &facts->asked))
+        return !facts->skipped;
+    /* On a supervised node, a switch stays once it might be half installed, and so does one for
+     * which the operator has named the version or the height. */
+    bool is_committed = life->owed == STEP_REINIT || *life->version ||
+                        agreed_is_plan(agreed_summarize(agent).record, &life->upgrade);
+    return life_is_about(life, &facts->agreed) ||
+           (agent->upgrade->at_height.is_supervised && is_committed);
+}
+
 /* Returns what has become of a switch that is unfinished. With the driver `process`, the link `current` and the node's data tell.
  * Otherwise the node is past it if someone else has upgraded it; one that halt-height stops can execute that block with the old version. */
 static enum life_event judge_unfinished_switch(const struct agent *agent)
@@ -69,10 +85,11 @@ static enum life_event judge_unfinished_switch(const struct agent *agent)
          is_asked = life_is_about(life, &facts->asked);
     if (!is_supervised && versions_is_current(agent, &life->upgrade))
         return LIFE_UPGRADE_IS_FOUND;
-    if (is_asked ? facts->skipped : !is_supervised && !life_is_about(life, &facts->agreed))
+    bool is_past = is_supervised && facts->node == HEIGHT_NODE_ANSWERS &&
+                   facts->applied >= life->upgrade.height + (!is_asked || facts->halted);
+    if (!do_data_need_switch(agent) && (is_asked || !is_past))
         return LIFE_SWITCH_IS_DROPPED;
-    if (!is_supervised || facts->node != HEIGHT_NODE_ANSWERS ||
-        facts->applied < life->upgrade.height + (!is_asked || facts->halted))
+    if (!is_past)
         return LIFE_NO_EVENT;
     return life->owed == STEP_REINIT ? LIFE_UPGRADE_IS_FOUND : LIFE_UPGRADE_IS_OVER;
 }
