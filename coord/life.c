@@ -197,6 +197,26 @@ static bool is_trial_taken_over(const struct life *life, const struct life_sight
            (sight->is_in_maintenance && has_changed && was_replaced_by_hand(life, sight));
 }
 
+/* Returns whether a version is on trial that the driver cannot name, so that only its content
+ * shows a change by hand. */
+static bool is_trial_known_by_content(const struct life *life, const struct life_sight *sight)
+{
+    return life->stage == LIFE_ON_TRIAL && *life->version && !*sight->installed;
+}
+
+/* The previous version can still run right after an installation. A turn or a rollback that is in
+ * progress keeps its trial. */
+static enum life_event judge_content_on_trial(const struct life *life,
+                                              const struct life_sight *sight)
+{
+    if (!is_trial_known_by_content(life, sight) || !life->has_started || sight->content == 0 ||
+        sight->content == life->seen.content || sight->has_reached_upgrade || !sight->runs)
+        return LIFE_NO_EVENT;
+    if (life->seen.content == 0)
+        return sight->content == life->replaced_content ? LIFE_NO_EVENT : LIFE_IS_SEEN;
+    return sight->is_reboot || life->wants_return ? LIFE_NO_EVENT : LIFE_INSTALLED_BY_HAND;
+}
+
 enum life_event life_judge_rest(const struct life *life, const struct life_sight *sight)
 {
     if (life->stage == LIFE_PROVEN && sight->content != 0 && sight->content != life->seen.content &&
@@ -204,6 +224,9 @@ enum life_event life_judge_rest(const struct life *life, const struct life_sight
         return life->seen.content == 0 ? LIFE_IS_SEEN : LIFE_INSTALLED_BY_HAND;
     if (is_trial_taken_over(life, sight))
         return LIFE_INSTALLED_BY_HAND;
+    enum life_event by_content = judge_content_on_trial(life, sight);
+    if (by_content != LIFE_NO_EVENT)
+        return by_content;
     if (life->stage == LIFE_REQUESTED && (!sight->is_turn_offline || sight->is_in_maintenance))
         return LIFE_TURN_ENDS;
     if (life->stage == LIFE_ON_TRIAL && sight->has_passed && !life->wants_return)
@@ -294,6 +317,8 @@ static void note_seen(struct life *life, const struct life_sight *sight)
 /* Makes the version that was seen last the previous one. No backup was made of its data. */
 static void keep_own_version(struct life *life, const struct life_sight *sight)
 {
+    if (is_trial_known_by_content(life, sight))
+        snprintf(life->seen.name, sizeof life->seen.name, "%s", life->version);
     const struct life_sight before = {.installed = sight->installed,
                                       .previous = life->seen.name,
                                       .backup = "",
@@ -377,7 +402,7 @@ static void note_installed(struct life *life, const struct life_sight *sight)
 static void note_start(struct life *life, const struct life_sight *sight)
 {
     life->has_started = true;
-    if (life->stage == LIFE_ON_TRIAL && *life->version)
+    if (life->stage == LIFE_ON_TRIAL && *life->version && *sight->installed)
         note_seen(life, sight);
 }
 
@@ -497,7 +522,7 @@ const struct life_row life_table[] = {
      "a restore would replace the data that the operator has chosen"},
     {RETURNING, LIFE_ROLLBACK_IS_DROPPED, LIFE_ON_TRIAL, STEP_NONE, NULL,
      "the version that runs is still unproven, and is judged again"},
-    {PROVEN, LIFE_IS_SEEN, STAYS, STEP_NONE, note_seen,
+    {PROVEN | ON_TRIAL, LIFE_IS_SEEN, STAYS, STEP_NONE, note_seen,
      "a later change by hand shows only against what ran before"},
     {PROVEN | ON_TRIAL, LIFE_INSTALLED_BY_HAND, LIFE_PROVEN, STEP_NONE, keep_own_version,
      "the agent undoes only what it has installed itself"},
@@ -556,6 +581,9 @@ static bool replaces_version(const struct life *life, const struct life_sight *s
     if (row->step == STEP_RESTORE || row->next == LIFE_FINAL || row->event == LIFE_LAUNCH ||
         row->event == LIFE_REPLACED_BY_HAND)
         return true;
+    if (is_trial_known_by_content(life, sight) &&
+        (row->next == LIFE_ON_TRIAL || row->event == LIFE_INSTALLED_BY_HAND))
+        return false;
     return life_keeps_previous(life) && (*life->version || sight->leads_back);
 }
 

@@ -98,8 +98,11 @@ void guard_look_at_version(struct agent *agent)
 {
     bool is_changing = agent->node.step != STEP_NONE && agent->node.step != STEP_START;
     bool is_trial_paused = guard_is_on_trial(agent) && agent_is_in_maintenance(agent);
-    if (!agent->runtime || (agent->owner.life.stage != LIFE_PROVEN && !is_trial_paused) ||
-        is_changing || agent_is_in_upgrade(agent))
+    if (!agent->runtime || is_changing || agent_is_in_upgrade(agent))
+        return;
+    bool is_trial_unnamed = guard_is_on_trial(agent) && !*runtime_installed(agent->runtime) &&
+                            agent->node.step == STEP_NONE && agent->core.memory.step == STEP_NONE;
+    if (agent->owner.life.stage != LIFE_PROVEN && !is_trial_paused && !is_trial_unnamed)
         return;
     uint64_t content = is_trial_paused ? 0 : fingerprint_started_version(agent);
     if (!is_trial_paused && (content == 0 || content == agent->owner.life.seen.content))

@@ -71,6 +71,33 @@ static void a_version_that_was_given_up_is_not_started(void **state)
     assert_int_equal(ask_for(STEP_START), STEP_START);
 }
 
+static void see_content(uint64_t content)
+{
+    sight.content = content;
+    life_take_event(&life, &sight, life_judge_rest(&life, &sight));
+    sight.content = 0;
+}
+
+static void other_content_ends_the_trial_of_a_version_without_a_name(void **state)
+{
+    (void)state;
+    sight.installed = "";
+    sight.runs = sight.runs_commands = true;
+    see_content(1);
+    ask_for(STEP_STOP);
+    finish(ask_for(STEP_REINIT));
+    ask_for(STEP_START);
+    sight.is_reboot = false;
+    see_content(1);
+    see_content(2);
+    ask_for(STEP_STOP);
+    ask_for(STEP_START);
+    assert_int_equal(life.stage, LIFE_ON_TRIAL);
+    see_content(3);
+    assert_true(life_runs_own_version(&life, 0));
+    assert_string_equal(life.way_back.previous, "v2");
+}
+
 static void a_late_rollback_returns_without_a_trial(void **state)
 {
     (void)state;
@@ -358,6 +385,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup(name, set_up_patch)
     const struct CMUnitTest tests[] = {
         TEST(a_version_that_was_given_up_is_not_started),
+        TEST(other_content_ends_the_trial_of_a_version_without_a_name),
         TEST(a_late_rollback_returns_without_a_trial),
         TEST(a_further_version_takes_back_a_rollback),
         TEST(a_fix_becomes_the_previous_version_before_it_has_passed),
