@@ -5,6 +5,7 @@ from ..history import FOREVER, Command
 from ..host.host import wait_until
 from ..machine.clock import now
 from ..network import BLOCK_S, UPGRADE_NAME
+from ..spare import NOTICE_S
 from ..steps import let_agent_switch, prepare_upgrade
 from .cells import ALERT_S, NODE_TROUBLES, SHORT_WORK_S, Cell, find_due
 from .checks import LOOK_S, Record
@@ -49,7 +50,7 @@ class CellStory:
         self.line = ""  # the latest command, which a hasty operator repeats
 
     async def tell(self) -> None:
-        host, record = self.host, self.record
+        host = self.host
         if self.cell.situation == "upgrade" and not host.history.switches_at_height:
             await let_agent_switch(host)
         if self.cell.order == "before":
@@ -59,7 +60,7 @@ class CellStory:
         if self.is_hasty and self.line:
             host.processes.start_task(self.repeat_command())
         await self.await_alert()
-        await asyncio.sleep(WATCH_S if record.due.level else 2 * WATCH_S)
+        await asyncio.sleep(WATCH_S)
 
     async def tell_trouble_first(self) -> None:
         is_return = (self.cell.situation, self.cell.trouble) == ("spare", "spare-dies")
@@ -200,10 +201,11 @@ class CellStory:
         """Lets a spare replace a node that keeps exiting, until all alerts about that are sent."""
         await self.host.crash_nodes()
         self.host.nodes.are_loading = False
+        await asyncio.sleep(NOTICE_S)
         await self.host.start_spare()
         await self.host.await_signatures(3)
         is_overdue = self.cell.name == "maintenance/spare-dies/after"
-        await asyncio.sleep(WATCH_S + SHORT_WORK_S * is_overdue)
+        await asyncio.sleep(ALERT_S + 2 * LOOK_S + SHORT_WORK_S * is_overdue)
 
     async def await_level(self) -> None:
         record = self.record

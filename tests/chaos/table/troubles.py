@@ -26,7 +26,7 @@ from ..spare import NUMBER, prepare_home, sign_for
 from .checks import Alert
 
 BOOT_S = 10
-PATIENCE_S = 12 * 60
+PATIENCE_S = 8 * 60
 CRASH = "runtime error: invalid memory address or nil pointer dereference"
 Behave = Callable[[Node], Awaitable[None]]
 
@@ -70,6 +70,7 @@ class TroubledHost(Host):
         super().__init__(drawn, clock, processes, recorder)
         mount_disk(AGENT_DIR)
         AGENT_DIR.chmod(0o700)
+        self.patience_s = 2 * PATIENCE_S if self.network.chain.is_idle else PATIENCE_S
         self.alerts: list[Alert] = []
         self.old_output = Output(lambda _: None)
         self.old_unit = Service(processes, self.spawn_in_old_unit, restart_s=3)
