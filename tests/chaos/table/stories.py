@@ -16,6 +16,7 @@ LONG_WORK_S = 30 * 60  # no story lasts so long, so an overdue turn cannot pass 
 REPEAT_S = 45
 WATCH_S = 100  # after the command and the alert; longer than the last alarm and its message take
 UPGRADE_BLOCKS = 9
+NOT_READY = 3  # an exit status
 GOOD = {"behaviour": "good"}
 
 
@@ -32,6 +33,14 @@ def is_in_state(host: TroubledHost, *states: str) -> bool:
 def require_success(command: Command) -> None:
     if command.status != 0:
         raise Unreached(f"`{command.line}` succeeds: {command.output[-300:]}")
+
+
+async def type_until_heard(host: TroubledHost, line: str) -> Command:
+    """An agent that has just started, and cannot read the chain, takes no commands for a while."""
+    end = now() + WATCH_S
+    while (command := await host.run_line(line, advised=False)).status == NOT_READY and now() < end:
+        await asyncio.sleep(2 * LOOK_S)
+    return command
 
 
 async def stop_for_maintenance(host: TroubledHost) -> None:
@@ -110,9 +119,9 @@ class CellStory:
                 raise Unreached("a plan")
             return
         if self.cell.situation == "waiting":
-            await host.run_line("stagger hold", advised=False)
+            await type_until_heard(host, "stagger hold")
         self.line = self.choose_line()
-        command = await host.run_line(self.line, advised=False)
+        command = await type_until_heard(host, self.line)
         if self.cell.order == "after" or self.cell.trouble in NODE_TROUBLES:
             require_success(command)
 
