@@ -4,11 +4,13 @@
 #include "node/agent/internal.h"
 #include "node/guard/guard.h"
 #include "node/guard/stopped.h"
+#include "node/status/alarm.h"
 #include "node/guard/witness.h"
 
 /* The chain counts as stopped only after this long if no operator has asked for work since its last
  * block. If all who wait for a turn began, a stumble would become a halt. */
 #define UNATTENDED_HALT_MS 600000
+#define LASTING_SILENCE_MS 60000
 #define PROOF_BLOCKS 3
 
 /* Returns whether the chain makes no blocks, or the node has missed an upgrade and so signs
@@ -63,11 +65,24 @@ static bool is_start_in_vain(const struct agent *agent, const struct coord_node 
             !start_is_delayed(agent->guard.answer) && !guard_signs_elsewhere(agent));
 }
 
+/* Returns whether a maintenance was asked for after the validator had ceased to sign, and that has
+ * lasted. The draw gives no permit to such a validator, so the request would wait for ever. */
+static bool is_maintenance_a_repair(const struct agent *agent)
+{
+    const struct agent_alarm *alarm = &agent->alarm;
+    return agent->core.memory.errand == ERRAND_MAINTENANCE && !agent_is_follower(agent) &&
+           agent->turn.asked_ms > alarm->evidence.made_ms &&
+           alarm_measure_evidence_ms(agent) >= LASTING_SILENCE_MS && agent_is_ready(agent) &&
+           agent_in_set(agent) && !agent_is_in_upgrade(agent) &&
+           coord_between_turns(agent->core.memory.state) &&
+           !coord_is_missed(&agent->core, agent_view(agent));
+}
+
 void agent_judge_trial(struct agent *agent, struct coord_node *node)
 {
     guard_judge_trial(agent, node);
     node->halted = has_chain_stopped(agent, node) || is_restart_harmless(agent, node) ||
-                   is_start_in_vain(agent, node);
+                   is_start_in_vain(agent, node) || is_maintenance_a_repair(agent);
 }
 
 /* --- evidence that the node works ---
