@@ -144,12 +144,12 @@ static bool can_see_signatures(const struct agent *agent)
                UNHEARD_BLOCKS * agent_pace_ms(agent) + AROUND_MS;
 }
 
-/* On a chain that idles, the latest block can be from long before the node fell silent. */
+/* On a chain that idles, even a new block can bring a signature from long before the node fell
+ * silent. Its header has the time of those votes. */
 bool status_signs_without_rpc(const struct agent *agent)
 {
-    int64_t seen_ms = agent->follow.block_seen_ms;
-    if (agent_may_idle(agent) &&
-        (seen_ms < agent->node.gone_ms || zclock_mono() - seen_ms >= HALTED_MS))
+    int64_t vote_age_ms = instant_since(agent_now(), agent->alarm.evidence.time);
+    if (agent_may_idle(agent) && vote_age_ms > status_measure_unanswered_ms(agent))
         return false;
     return !status_node_answers(agent) && can_see_signatures(agent) &&
            status_measure_unanswered_ms(agent) >= GONE_MS && measure_unsigned_ms(agent) == 0;

@@ -18,6 +18,7 @@
 #define PAST_MS 900000  /* how long an ended concern is still shown */
 #define RETURN_MS 60000 /* a validator that can sign again does so in that time */
 #define BLINK_MS 10000  /* a shorter concern is not kept as past */
+#define LOOK_MS 15000   /* in which a new agent can find more to say than the gist */
 #define GIST_MAX 120
 
 struct known_concern {
@@ -101,6 +102,8 @@ void concerns_add_standing_outage(const struct agent *agent, struct concerns *al
                    !agent->alarm.is_silent;
     if (!known || (all->known >> known->kind & 1) || is_back)
         return;
+    if (known->is_earlier && !agent->alarm.work.is_repair)
+        return; /* concerns_add_from_before_restart() has the words for that */
     const struct advice next =
         agent_is_in_maintenance(agent)
             ? remedy_advise(SHELL_LINE("stagger", "unpause"), " ends the maintenance")
@@ -134,8 +137,11 @@ void concerns_add_from_before_restart(const struct agent *agent, struct concerns
             all, known->kind, known->level, known->about, known->since_ms,
             "%s; that was before the agent restarted, and it has seen no sign yet that this is over",
             known->gist);
-        if (concern)
-            concern_raise(all, concern)->is_earlier = true;
+        if (!(concern = concern_raise(all, concern)))
+            return;
+        concern->is_earlier = true;
+        if (zclock_mono() - agent->guard.key.opened_ms < LOOK_MS)
+            concern->settle_ms = CONCERN_NEVER_SENT;
     }
 }
 

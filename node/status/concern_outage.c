@@ -69,24 +69,32 @@ static bool is_node_mending(const struct agent *agent)
     return start_ms < alarm_measure_evidence_ms(agent) && (start_ms < WORK_START_MS || catches_up);
 }
 
-/* Keeps an outage in the list although a repair has removed its symptom. An upgrade's step and its
- * migration are watched by the last alarm, which takes their progress as evidence. */
-static void keep_outage_in_repair(const struct agent *agent, struct concerns *all)
+/* Returns whether a node that is meant to run gives no sign of life. A further start is none. */
+static bool is_node_still_away(const struct agent *agent)
+{
+    return !status_node_answers(agent) && !status_signs_without_rpc(agent) &&
+           !agent_is_in_maintenance(agent);
+}
+
+/* Keeps an outage in the list although a repair or a restart has removed its symptom. An upgrade's
+ * step and its migration are watched by the last alarm, which takes their progress as evidence. */
+static void keep_outage_listed(const struct agent *agent, struct concerns *all)
 {
     const struct agent_alarm *alarm = &agent->alarm;
-    if (!alarm->work.is_repair || agent->life.suspended || alarm->answer == ALARM_MIGRATION ||
+    if (agent->life.suspended || alarm->answer == ALARM_MIGRATION ||
         alarm->answer == ALARM_UPGRADE_STEP || guard_signs_elsewhere(agent))
         return;
-    if (!find_outage(all))
+    if (!find_outage(all) && (alarm->work.is_repair || is_node_still_away(agent)))
         concerns_add_standing_outage(agent, all);
-    if (!find_outage(all) && alarm->work.task != WORK_NONE && !status_node_answers(agent) &&
+    if (!find_outage(all) && alarm->work.is_repair && alarm->work.task != WORK_NONE &&
+        !status_node_answers(agent) &&
         (alarm->is_silent || planned_measure_work_ms(agent) >= DOWN_MS))
         report_node_in_repair(agent, all);
 }
 
 void concerns_check_outage(const struct agent *agent, struct concerns *all)
 {
-    keep_outage_in_repair(agent, all);
+    keep_outage_listed(agent, all);
     concerns_check_alarm(agent, all);
     concerns_add_from_before_restart(agent, all);
     check_repeated_exits(agent, all);
