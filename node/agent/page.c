@@ -14,6 +14,7 @@
 #include "node/status/concern.h"
 #include "node/status/standing.h"
 #include "node/upgrade/halt.h"
+#include "node/upgrade/prospect.h"
 #include "node/upgrade/upgrade.h"
 #include "node/group/group.h"
 #include "node/guard/guard.h"
@@ -254,6 +255,7 @@ static json_t *make_page_state(struct agent *agent)
                          "upgrade", make_upgrade_json(agent), "plan",
                          agent->chain ? page_build_plan_json(agent->chain) : NULL, "verdict",
                          make_upgrade_outcome_json(agent)));
+    prospect_add_to_status(agent, state);
     if (rollcall_get(agent->rollcall))
         json_set(state, ROLLCALL_KEY, json_incref(rollcall_get(agent->rollcall)));
     return state;

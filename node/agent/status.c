@@ -16,6 +16,7 @@
 #include "node/status/concern.h"
 #include "node/status/standing.h"
 #include "node/chain/proposals.h"
+#include "node/upgrade/prospect.h"
 #include "node/upgrade/upgrade.h"
 #include "proto/base/bech32.h"
 #include "node/guard/guard.h"
@@ -375,6 +376,7 @@ json_t *agent_status(const struct agent *agent)
                                      runtime_json(agent, stand.target), "node", node_json(agent),
                                      "gossip", gossip_json(agent), "journal", journal_json(agent)));
     json_t *report = rollcall_get(agent->rollcall);
+    prospect_add_to_status(agent, object);
     json_set(object, "evidence", alarm_build_json(agent));
     json_set(object, "trial", agent_trial_json(agent));
     json_set(object, "proposals", proposals_list_json(agent_facts(agent)));

@@ -5,6 +5,7 @@
 #include "node/chain/proposals.h"
 #include "node/command/chain_decided.h"
 #include "node/command/chain_proposals.h"
+#include "node/command/plan_risks.h"
 #include "node/command/plan_view.h"
 #include "node/driver/driver.h"
 #include "node/home/cosmovisor.h"
@@ -29,8 +30,18 @@ static json_t *doubts_of(const struct chain_look *look, const struct query_plan 
         .enacted_s =
             plan_view_estimate_enactment_s(look->session, plan->enacted_s, plan->enacted_height),
         .home = place_home(look->settings),
+        .session = look->session,
+        .settings = look->settings,
         .next = &facts->next};
     return plan == &facts->current ? json_array() : plan_view_list_warnings(whole, &scene);
+}
+
+/* Returns what a plan that is still to come can lose, or JSON null. */
+static json_t *describe_loss(const struct chain_look *look, const struct query_plan *plan)
+{
+    return plan == &look->facts->current
+               ? json_null()
+               : plan_risks_describe_loss(look->session, look->settings, plan);
 }
 
 /* --- for programs --- */
@@ -65,6 +76,8 @@ static json_t *plan_json(const struct chain_look *look, const struct query_plan 
                     ? timed_json(plan)
                     : json_pack("{s:I, s:I, s:o}", "height", (json_int_t)plan->height,
                                 "blocks_left", (json_int_t)left, "info", json_text(plan->info)));
+    if (look->driver->plans_have_time)
+        json_set(object, "loss", describe_loss(look, plan));
     return object;
 }
 
@@ -163,6 +176,9 @@ static void content_lines(const struct chain_look *look, const struct query_plan
     if (look->facts->proposals)
         field_line("time", proposals_describe_time(look->facts->proposals, plan->height, when));
     files_lines(look, plan);
+    json_t *loss = describe_loss(look, plan);
+    field_line("loss", in_text(loss, "text"));
+    json_decref(loss);
 }
 
 /* Where this host runs the node itself, the program of the plan has to be in place. */

@@ -266,6 +266,11 @@ static enum command_status hear_all(const struct control_talk *talk, int descrip
         enum control_heard heard = hear_next(talk, descriptor, until_ms, &object, &fault);
         if (!taken && talk->taken && (heard != CONTROL_HEARD || in_bool(object, "ok")))
             talk->taken();
+        if (heard == CONTROL_HEARD && talk->is_asking && in_bool(object, "asking")) {
+            *talk->is_asking = true;
+            json_decref(object);
+            return COMMAND_REFUSED;
+        }
         if (heard == CONTROL_TIMEOUT) {
             stderr_say(talk->command, "not within --timeout, but the request is still active");
             return COMMAND_FAILED;

@@ -22,6 +22,9 @@ struct control_talk {
     bool awaits_reading; /* wait a while for an agent that is only reading blocks */
     bool only_restarts;  /* which need not wait for that if the node is silent */
     json_t **kept;       /* receives a successful answer, which is not printed then; can be NULL */
+    /* Unless NULL, this is set, and nothing is printed, if the agent is still asking the chain and
+     * might soon answer the same request differently. */
+    bool *is_asking;
     void *owner;
     void (*more)(void *owner, const json_t *object); /* news, unless json */
     void (*answer)(void *owner, const json_t *object);

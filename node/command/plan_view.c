@@ -9,6 +9,7 @@
 
 #include "coord/upgrade.h"
 #include "node/command/chain.h"
+#include "node/command/plan_risks.h"
 #include "node/genesis/rollback.h"
 #include "node/binary/plan_info.h"
 #include "node/binary/resource.h"
@@ -257,6 +258,12 @@ json_t *plan_view_list_warnings(const struct query_plan *plan,
         warn_of_rollback_mismatch(plan, context, warnings);
         warn_of_short_enrolment(plan, warnings);
         warn_of_replaced_plan(context, warnings);
+        if (plan_risks_is_switch_back(context->session, context->settings, plan))
+            add_warning(warnings,
+                        "a switch cannot lead back to %s: the running version usually executes "
+                        "such a plan without a halt, and nothing is installed; `stagger tx "
+                        "submit-upgrade --back` proposes a fork instead",
+                        plan->name);
     } else {
         if (!context->scheduled && context->height > 0 && plan->height <= context->height)
             add_warning(warnings, "its height %" PRId64 " has passed: the chain is at %" PRId64,

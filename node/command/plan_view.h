@@ -25,9 +25,11 @@ struct plan_view_context {
     bool scheduled; /* the plan was accepted, so it stays due until the chain halts for it */
     const char *chain_id;
     int64_t height, now_s;
-    int64_t enacted_s;             /* the earliest time at which the proposal takes effect */
-    const char *home;              /* of this node; NULL: unknown */
-    const struct query_plan *next; /* the scheduled plan; NULL: unknown */
+    int64_t enacted_s;               /* the earliest time at which the proposal takes effect */
+    const char *home;                /* of this node; NULL: unknown */
+    const struct query_plan *next;   /* the scheduled plan; NULL: unknown */
+    struct session *session;         /* to ask for more; NULL: offline */
+    const struct settings *settings; /* with a session */
 };
 
 /* Returns the earliest Unix time at which a proposal takes effect: the later of `time_s` and the

@@ -377,6 +377,13 @@ static void print_upgrade(FILE *out, const json_t *status_json)
                                : "this validator has NOT voted YES and takes no turn until it has");
     print_field_if_set(out, "network", json_object_get(upgrade, "readiness"), "text");
     print_field_if_set(out, "doubt", upgrade, "doubt");
+    static const char *const keys[] = {"outlook", "loss"};
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+        if (!is_in_concerns(status_json, in_text(json_object_get(status_json, keys[i]), "text")))
+            print_field_if_set(out, keys[i], json_object_get(status_json, keys[i]), "text");
+    const json_t *lost = json_object_get(status_json, "lost");
+    for (size_t i = 0; i < json_array_size(lost); i++)
+        print_field_if_set(out, "lost", json_array_get(lost, i), "text");
 }
 
 /* Prints the latest block, how many validators are live, and which are down. Prints nothing before

@@ -367,6 +367,8 @@ static struct plan_view_context scene_of(const struct online *online, int64_t en
                                       .height = online->facts->status.latest_height,
                                       .now_s = (int64_t)time(NULL),
                                       .enacted_s = enacted_s,
+                                      .session = online->session,
+                                      .settings = online->settings,
                                       .home = place_home(online->settings),
                                       .next = online->facts->plan_at.known ? &online->facts->next
                                                                            : NULL};

@@ -1,6 +1,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "node/base/json_value.h"
+#include "node/command/plan_risks.h"
 #include "node/command/tx.h"
 #include "proto/base/json_file.h"
 #include "proto/base/shown.h"
@@ -238,6 +240,10 @@ void tx_doubts(const struct tx_wish *wish, const struct query_plan *plan,
     for (size_t i = 0; i < json_array_size(doubts); i++)
         stderr_say(wish->command, "note: %s", json_string_value(json_array_get(doubts, i)));
     json_decref(doubts);
+    json_t *loss = plan_risks_describe_loss(scene->session, scene->settings, plan);
+    if (json_is_object(loss))
+        stderr_say(wish->command, "note: %s", in_text(loss, "text"));
+    json_decref(loss);
 }
 
 void tx_plan_notes(const struct tx_wish *wish, const struct plan_view_context *scene)

@@ -192,6 +192,11 @@ static void print_history_table(const json_t *list)
     }
     table_print(table, stdout);
     table_destroy(&table);
+    json_array_foreach(list, i, entry)
+    {
+        if (json_object_get(entry, "lost"))
+            print_line(stdout, "%s", in_text(json_object_get(entry, "lost"), "text"));
+    }
 }
 
 /* Draws the path from version to version on standard output, if at least two upgrades have passed

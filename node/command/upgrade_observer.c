@@ -5,6 +5,7 @@
 
 #include "coord/upgrade.h"
 #include "node/command/chain.h"
+#include "node/command/plan_risks.h"
 #include "node/command/plan_view.h"
 #include "node/command/upgrade.h"
 
@@ -328,6 +329,10 @@ static bool add_chain_status(struct node_view *view, json_t *object, struct faul
                                              describe_current_upgrade(view), "plan",
                                              voted_upon ? json_object() : json_null(), "upgrade",
                                              describe_next_upgrade(view, halted)));
+    if (!view->by_height && !halted && !view->query->config->watches) /* it can be much to read */
+        json_set(object, "loss",
+                 plan_risks_describe_loss(view->session, view->query->config->settings,
+                                          voted_upon ? &facts->ballots->plan : &facts->next));
     return true;
 }
 

@@ -11,6 +11,8 @@
 #include <unistd.h>
 #include <fcntl.h>
 
+#include "node/base/json_value.h"
+#include "node/chain/session.h"
 #include "node/command/upgrade.h"
 #include "node/genesis/program.h"
 #include "node/genesis/scratch.h"
@@ -19,6 +21,7 @@
 #include "node/home/cosmovisor.h"
 #include "node/home/places.h"
 #include "node/backup/tree.h"
+#include "node/upgrade/loss.h"
 #include "node/upgrade/upgrade.h"
 #include "node/base/marked.h"
 
@@ -32,7 +35,8 @@ struct rehearsal {
     const char *name; /* borrowed from the command line */
     struct cosmovisor tree;
     char before[COSMOVISOR_PATH_MAX], after[COSMOVISOR_PATH_MAX]; /* the old and the new binary */
-    bool is_confined; /* the operator has not accepted the new one */
+    bool is_confined;  /* the operator has not accepted the new one */
+    bool only_exports; /* for the agent: REHEARSAL_VARIABLE */
 };
 
 /* Gives this process the lowest CPU priority and makes it the OOM killer's first choice, so that
@@ -126,18 +130,58 @@ static bool run_stagger_subcommand(const char *const *argv, const char *folder, 
     return false;
 }
 
+/* Returns whether this host has lacked something, so that the error says nothing of the version. */
+static bool is_host_to_blame(const char *error)
+{
+    static const char *const signs[] = {
+        "pace left on device", "quota exceeded",  "disk is full",   "allocate memory",
+        "out of memory",       "many open files", "already in use", "temporarily unavailable"};
+    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++)
+        if (strstr(error, signs[i]))
+            return true;
+    return false;
+}
+
 /* Returns COMMAND_FAILED for a rehearsal whose new binary has failed. If that ran in the sandbox,
  * it adds this to the error, because the sandbox might be the cause. */
 static int explain_new_binary_failure(struct command_call *call)
 {
     const struct rehearsal *rehearsal = call->wishes;
     const struct fault why = call->fault;
-    if (!rehearsal->is_confined)
+    if (is_host_to_blame(why.text))
         return COMMAND_FAILED;
+    if (!rehearsal->is_confined)
+        return command_fail(call, COMMAND_FAILED, REHEARSAL_FAILED_TEXT "%s", why.text);
     return command_fail(call, COMMAND_FAILED,
                         "the binary is not accepted yet, so the agent repeats this after `stagger "
                         "upgrade go`; in the sandbox: %s",
                         why.text);
+}
+
+/* Returns which of the records that sekaid 0.4.13 leaves out are in the export at `path`. */
+static uint32_t read_exported_modules(const char *path)
+{
+    struct fault unused;
+    struct state *export = state_open(path, &unused);
+    uint32_t modules = export ? unexported_find_in_export(export) : 0;
+    state_close(&export);
+    return modules;
+}
+
+/* Prints which records the node has, and the export lacks. */
+static void print_loss(const struct command_call *call, const char *export)
+{
+    struct fault unused;
+    struct session *session = session_open_any("upgrade rehearse", call->settings, &unused);
+    struct unexported result = session ? unexported_ask_now(session) : (struct unexported){0};
+    session_close(&session);
+    if (result.found != 0)
+        result.found &= ~read_exported_modules(export);
+    json_t *loss = unexported_describe(result, true);
+    if (json_is_object(loss))
+        print_line(stdout, "%s", in_text(loss, "text"));
+    (void)fflush(stdout);
+    json_decref(loss);
 }
 
 /* Exports the state, converts it into a genesis, and starts the new binary on it, all in `folder`.
@@ -158,6 +202,13 @@ static int export_convert_and_check(struct command_call *call, const char *folde
     if (!export_state_from_copy(rehearsal, folder, export, &call->fault))
         return COMMAND_FAILED;
     int64_t exported_ms = zclock_mono();
+    char list[UNEXPORTED_TEXT_MAX];
+    if (rehearsal->only_exports) {
+        printf("the export has: %s\n", unexported_list(read_exported_modules(export), list));
+        return COMMAND_DONE;
+    }
+    if (!getenv(REHEARSAL_VARIABLE))
+        print_loss(call, export);
     if (!run_stagger_subcommand(update, folder, "update", &call->fault))
         return explain_new_binary_failure(call);
     int64_t made_ms = zclock_mono();
@@ -232,7 +283,9 @@ static int run_upgrade_rehearse(struct command_call *call)
     struct rehearsal *rehearsal = call->wishes;
     struct cosmovisor *tree = &rehearsal->tree;
     lower_own_priority();
-    if (!rehearsal->name)
+    const char *part = getenv(REHEARSAL_VARIABLE);
+    rehearsal->only_exports = part && strcmp(part, "export") == 0;
+    if (!rehearsal->name && !rehearsal->only_exports)
         return command_fail(
             call, COMMAND_FAILED,
             "--name is missing: the upgrade's name, as in `stagger upgrade status`");
@@ -242,6 +295,7 @@ static int run_upgrade_rehearse(struct command_call *call)
         return COMMAND_FAILED;
     struct fault why;
     rehearsal->is_confined =
+        !rehearsal->only_exports &&
         settings_choice(call->settings, SETTING_UPGRADE_MODE) != UPGRADE_AUTO &&
         fetch_is_from_plan(tree, rehearsal->name);
     if (rehearsal->is_confined &&

@@ -13,6 +13,8 @@
 
 #define TEXT_MAX 4000
 #define LISTED 20
+#define ASKING_MS 4000 /* for which `go` waits until the agent has read the latest votes */
+#define AGAIN_MS 400
 
 enum { STATUS = 1, ORDER = 2 };
 
@@ -179,7 +181,27 @@ static void print_readiness(FILE *out, const json_t *status, const json_t *upgra
             in_bool(plan, "voted_yes") ? "YES" : "not YES: `stagger chain plan` shows what to do");
     print_ready_power(out, upgrade);
     print_differing_binaries(out, upgrade);
-    print_unready_validators(out, upgrade);
+    if (!json_is_object(json_object_get(status, "outlook")))
+        print_unready_validators(out, upgrade);
+}
+
+/* Prints whether the network will get through the halt, whom to call, and what can be or was lost. */
+static void print_outlook(FILE *out, const json_t *status)
+{
+    const json_t *outlook = json_object_get(status, "outlook"), *one;
+    bool has_lists = json_object_get(json_object_get(status, "upgrade"), "readiness") != NULL;
+    size_t i;
+    print_labeled_line(out, "outlook", "%s", in_text(outlook, "text"));
+    json_array_foreach(has_lists ? NULL : json_object_get(outlook, "call"), i, one)
+    {
+        print_labeled_line(out, i > 0 ? "" : "call", "%s: %s", get_validator_name(one),
+                           in_text(one, "text"));
+    }
+    print_labeled_line(out, "loss", "%s", in_text(json_object_get(status, "loss"), "text"));
+    json_array_foreach(json_object_get(status, "lost"), i, one)
+    {
+        print_labeled_line(out, "lost", "%s", in_text(one, "text"));
+    }
 }
 
 /* Prints the services that the upgrade installs in addition to the node, with their state, and
@@ -281,13 +303,18 @@ static void print_status_body(FILE *out, const json_t *status)
     else if (json_is_object(upgrade)) {
         print_line(out, "%s", in_text(upgrade, "text"));
         print_labeled_line(out, "transfers", "%s", in_text(upgrade, "transactions"));
+        print_labeled_line(out, "genesis", "%s", in_text(upgrade, "genesis"));
         print_height_readiness(out, json_object_get(upgrade, "readiness"));
         print_differing_binaries(out, upgrade);
-    } else if (!json_is_object(json_object_get(status, ROLLCALL_KEY)))
+    } else if (json_is_object(json_object_get(status, "outlook")))
+        print_line(out, "upgrade %s comes, and this agent does not install it",
+                   in_text(json_object_get(status, "outlook"), "name"));
+    else if (!json_is_object(json_object_get(status, ROLLCALL_KEY)))
         fprintf(out, "no upgrade is scheduled%s\n",
                 json_is_object(json_object_get(status, "plan"))
                     ? "; one is being voted on: `stagger chain plan`"
                     : "");
+    print_outlook(out, status);
     print_halt(out, status);
     print_extra_services(out, status, upgrade);
     print_labeled_line(out, "doubt", "%s", in_text(upgrade, "doubt"));
@@ -350,6 +377,7 @@ static void on_answer_received(void *owner, const json_t *object)
 {
     (void)owner;
     print_line(stdout, "%s", in_text(object, "text"));
+    print_labeled_line(stdout, "loss", "%s", in_text(json_object_get(object, "loss"), "text"));
 }
 
 /* --- nodes instead of an agent --- */
@@ -417,6 +445,21 @@ static int show_status_from_nodes(struct command_call *call)
 
 /* --- the commands --- */
 
+/* Sends the request, and repeats it for a moment while the agent is asking the chain. */
+static enum command_status talk_until_answered(struct control_talk talk, json_t *request)
+{
+    int64_t until_ms = zclock_mono() + ASKING_MS;
+    for (;; zclock_sleep(AGAIN_MS)) {
+        bool is_asking = false;
+        talk.is_asking = zclock_mono() < until_ms ? &is_asking : NULL;
+        enum command_status ended = control_talk(&talk, json_copy(request));
+        if (!is_asking) {
+            json_decref(request);
+            return ended;
+        }
+    }
+}
+
 /* Sends the subcommand to the agent and prints the answer; with --node it queries nodes instead.
  * Returns the exit status. */
 static int run_upgrade_request(struct command_call *call)
@@ -438,7 +481,7 @@ static int run_upgrade_request(struct command_call *call)
                             args->watch ? json_true() : NULL);
     else
         request = json_pack("{s:s, s:s}", "command", "upgrade", "do", word);
-    enum command_status ended = control_talk(&talk, request);
+    enum command_status ended = talk_until_answered(talk, request);
     if (status && ended == COMMAND_NO_NETWORK)
         stderr_say(name, "note: to ask a node instead of an agent, pass --node URL");
     return (int)ended;

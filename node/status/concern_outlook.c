@@ -1,2 +1,121 @@
 /* Finds the concerns about what an upgrade will do to the whole network (concern_outlook.h). */
-#include <stddef.h>
+#include "node/status/concern_outlook.h"
+
+#include <string.h>
+
+#include "node/base/json_value.h"
+#include "node/upgrade/loss.h"
+#include "node/upgrade/prospect.h"
+#include "node/upgrade/versions.h"
+
+#define REPORTS_MS 45000 /* in which all agents have read a new plan, and have reported on it */
+
+/* Returns whether this host is the only one that lacks something, so that its own concern says it
+ * all. That is not enough if it is less urgent than the network's. */
+static bool is_only_own_concern(const struct prospect *prospect, enum message_level level,
+                                const struct concerns *all)
+{
+    const uint32_t *count = prospect->tally.count;
+    bool is_own = prospect->own >= OUTLOOK_UNCONFIRMED && prospect->own <= OUTLOOK_FAILED;
+    if (!is_own || prospect->outlook.is_fatal ||
+        count[OUTLOOK_UNCONFIRMED] + count[OUTLOOK_UNPREPARED] + count[OUTLOOK_FAILED] > 1)
+        return false;
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].kind == MESSAGE_UNREADY && all->list[i].level < level)
+            return false;
+    return true;
+}
+
+/* The key has no validator's name, so a change of names sends nothing. It gets longer, and is sent
+ * again, when the warning becomes a page, or the stop one for good. */
+static void report_outlook(const struct agent *agent, const struct prospect *prospect,
+                           enum message_level level, struct concerns *all)
+{
+    char about[MESSAGE_ABOUT_MAX], text[PROSPECT_TEXT_MAX];
+    snprintf(about, sizeof about, "%.100s%s%s", prospect->name,
+             level == MESSAGE_CRITICAL ? "!!" : "", prospect->outlook.is_fatal ? "!" : "");
+    struct concern *concern =
+        concern_add(all, MESSAGE_FEW_READY, level, about, 0,
+                    "%s; `stagger upgrade status` shows which operators to call",
+                    prospect_describe(prospect, text));
+    if (!concern)
+        return;
+    concern_set_remedy(agent, concern, prospect_advise(prospect));
+    concern_set_remedy(agent, concern, SHELL_LINE("stagger", "upgrade", "status"));
+    if (prospect->has_time)
+        concern->due_ms = agent_now().ms + prospect->timing.left_ms;
+    if (prospect->outlook.answer == OUTLOOK_NOT_KNOWN)
+        concern->settle_ms = REPORTS_MS;
+}
+
+/* Asks for the confirmation between the end of the vote and the plan's enactment. It is the same
+ * case as that of the scheduled plan, so it is sent once. */
+static void check_passed_proposal(const struct agent *agent, const json_t *upgrade,
+                                  struct concerns *all)
+{
+    const char *name = in_text(upgrade, "name");
+    if (strcmp(in_text(upgrade, "kind"), "proposed") == 0 && in_bool(upgrade, "asks"))
+        concern_set_remedy(agent,
+                           concern_add(all, MESSAGE_UNREADY, MESSAGE_WARNING, name, 0,
+                                       "upgrade %.60s has passed its vote, and needs your "
+                                       "confirmation: `stagger upgrade go`",
+                                       name),
+                           SHELL_LINE("stagger", "upgrade", "go"));
+}
+
+void concerns_check_outlook(const struct agent *agent, const json_t *upgrade,
+                            int64_t until_height_ms, struct concerns *all)
+{
+    struct prospect prospect = prospect_collect(agent, upgrade);
+    if (!prospect.has_time)
+        prospect.timing.left_ms = until_height_ms;
+    enum outlook_alert alert = outlook_choose_alert(&prospect.outlook, &prospect.timing);
+    enum message_level level = alert == OUTLOOK_PAGE ? MESSAGE_CRITICAL : MESSAGE_WARNING;
+    concern_mark_known(all, MESSAGE_FEW_READY,
+                       agent_is_ready(agent) && !prospect_is_overtaken(agent));
+    check_passed_proposal(agent, upgrade, all);
+    if (prospect.name && alert != OUTLOOK_QUIET && !is_only_own_concern(&prospect, level, all))
+        report_outlook(agent, &prospect, level, all);
+    prospect_free(&prospect);
+}
+
+void concerns_check_loss(const struct agent *agent, struct concerns *all)
+{
+    char about[MESSAGE_ABOUT_MAX];
+    json_t *loss = loss_describe_coming(agent);
+    if (json_array_size(json_object_get(loss, "modules")) > 0 && !agent->follow.halted &&
+        !agent->life.suspended && !loss_awaits_export(agent)) {
+        snprintf(about, sizeof about, "loss in %.100s", in_text(loss, "name"));
+        struct concern *concern = concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, about, 0,
+                                              "upgrade %.60s can lose state: %s",
+                                              in_text(loss, "name"), in_text(loss, "text"));
+        if (concern) {
+            concern->whose = CONCERN_UPGRADE;
+            concern->once = true;
+        }
+    }
+    json_decref(loss);
+}
+
+bool concerns_check_held_return(const struct agent *agent, const json_t *upgrade,
+                                struct concerns *all)
+{
+    const char *name = in_text(upgrade, "name");
+    char about[MESSAGE_ABOUT_MAX], records[UNEXPORTED_TEXT_MAX], line[SHELL_TEXT_MAX];
+    if (!loss_is_return_held(agent))
+        return false;
+    const struct shell_line fix = versions_advise(agent, name);
+    bool has_command = *shell_write_line(&fix, line) != '\0';
+    snprintf(about, sizeof about, "%.100s!", name);
+    struct concern *concern = concern_add(
+        all, MESSAGE_HALTED, MESSAGE_CRITICAL, about, 0,
+        "upgrade %.60s keeps exiting, and a return would lose state: provide a fixed binary%s%s%s "
+        "and run `stagger upgrade retry`, or accept the loss with `stagger upgrade give-up`; "
+        "otherwise this agent gives up at %s; at stake: %s; %.200s",
+        name, has_command ? " with `" : "", line, has_command ? "`" : "",
+        in_text(upgrade, "waits_until"), unexported_list(loss_find_at_stake(agent), records),
+        agent->node.failure);
+    if (concern_set_remedy(agent, concern, fix))
+        concern->whose = CONCERN_UPGRADE;
+    return true;
+}

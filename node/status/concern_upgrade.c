@@ -11,8 +11,10 @@
 #include "node/runtime/services.h"
 #include "node/state/pace.h"
 #include "node/status/concern.h"
+#include "node/status/concern_outlook.h"
 #include "node/status/status.h"
 #include "node/upgrade/halt.h"
+#include "node/upgrade/loss.h"
 #include "node/upgrade/missed_fork.h"
 #include "node/upgrade/upgrade.h"
 #include "node/upgrade/versions.h"
@@ -241,29 +243,15 @@ static void check_own_readiness(const struct agent *agent, const json_t *plan, s
                            remedy_make_reboot_command(agent->settings));
 }
 
-/* Warns in the last hours before an upgrade if too little voting power is ready. */
-static void check_network_readiness(const struct agent *agent, const json_t *plan,
-                                    struct concerns *all)
+/* Returns the time by which the network's answer is urgent. On an idle chain, a few transactions
+ * can bring a height that is near at once. */
+static int64_t estimate_time_to_act_ms(const struct agent *agent, const json_t *plan)
 {
-    const json_t *power = json_object_get(plan, "power");
-    int64_t in_ms = in_number(plan, "left_ms");
-    char left[INPUT_DURATION_MAX];
-    struct concern *concern = NULL;
-    if (agent->gossip && power && in_number(power, "ready") < in_number(power, "needed") &&
-        in_ms < FEW_READY_MS)
-        concern = concern_set_remedy(
-            agent,
-            concern_add(all, MESSAGE_FEW_READY, MESSAGE_WARNING, in_text(plan, "name"), 0,
-                        "only %" PRId64 " of %" PRId64
-                        " voting power is ready for upgrade %.60s, which comes "
-                        "in %s: with less than %" PRId64 " the chain will not "
-                        "restart; `stagger upgrade status` shows which operators to call",
-                        in_number(power, "ready"), in_number(power, "total"), in_text(plan, "name"),
-                        concern_format_duration(in_ms > 0 ? in_ms : 0, left),
-                        in_number(power, "needed")),
-            SHELL_LINE("stagger", "upgrade", "status"));
-    if (concern)
-        concern->due_ms = agent_now().ms + in_ms;
+    int64_t blocks = count_blocks_left(agent, plan);
+    if (blocks > 0 && pace_is_uneven(pace_measure(agent)) &&
+        pace_is_within_burst(pace_measure(agent), blocks))
+        return 0;
+    return estimate_time_left_ms(agent, plan);
 }
 
 /* --- the halt: planned, and no alarm as long as it goes as it should --- */
@@ -353,7 +341,8 @@ static bool report_too_few_continuing(const struct agent *agent, const json_t *p
     if (!power || go >= in_number(power, "needed") || in_number(plan, "seen") > 0)
         return false;
     list_awaited_validators(agent, plan, who, sizeof who);
-    snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"), late ? "!" : "");
+    snprintf(about, sizeof about, "%.100s%s", in_text(plan, "name"),
+             late ? CONCERN_AFTER_OUTLOOK : "");
     concern_set_remedy(agent,
                        concern_add(all, MESSAGE_FEW_READY,
                                    late ? MESSAGE_CRITICAL : MESSAGE_WARNING, about, 0,
@@ -454,6 +443,8 @@ static void check_upgrade_plan(const struct agent *agent, const struct halt_summ
     concern_mark_known(all, MESSAGE_UNREADY, stands && there);
     if (halt_has_network_left(agent))
         return; /* that is the node's concern */
+    if (concerns_check_held_return(agent, plan, all))
+        return;
     if (stands && (agent->node.fails || is_node_unready(plan) || in_bool(plan, "risks_jail"))) {
         report_node_stuck_in_upgrade(agent, plan, all);
     } else if (stands) {
@@ -464,10 +455,10 @@ static void check_upgrade_plan(const struct agent *agent, const struct halt_summ
             report_halt_progress(agent, plan, summary, all);
     } else if (known) {
         concern_mark_known(all, MESSAGE_UNREADY, true);
-        concern_mark_known(all, MESSAGE_FEW_READY, true);
         check_own_readiness(agent, plan, all);
-        check_network_readiness(agent, plan, all);
     }
+    if (!stands && agent->turn.started && facts->plan_at.known)
+        concerns_check_outlook(agent, plan, estimate_time_to_act_ms(agent, plan), all);
 }
 
 /* --- its genesis and its end --- */
@@ -537,14 +528,14 @@ static void report_upgrade_verdict(const struct agent *agent, const struct halt_
     char about[MESSAGE_ABOUT_MAX], text[MESSAGE_TEXT_MAX];
     snprintf(about, sizeof about, "%.100s %" PRIu32 " %d", summary->name, left, proven);
     if (proven) {
-        snprintf(text, sizeof text,
-                 "upgrade %s %s: block %" PRIu64 " makes it final. You need to do nothing",
+        const char *loss = loss_describe_present(agent);
+        snprintf(text, sizeof text, "upgrade %s %s: block %" PRIu64 " makes it final%s%s",
                  summary->name,
                  fresh ? "is over, and the chain continues with the new version"
                        : "was abandoned, and the chain continues with the old version",
-                 m->seen.n);
-        add_event_concern(all, MESSAGE_VERDICT, fresh ? MESSAGE_INFO : MESSAGE_WARNING, about,
-                          text);
+                 m->seen.n, *loss ? "; " : ". You need to do nothing", loss);
+        add_event_concern(all, MESSAGE_VERDICT, fresh && !*loss ? MESSAGE_INFO : MESSAGE_WARNING,
+                          about, text);
     } else if (left > 0) {
         snprintf(text, sizeof text, "upgrade %s has failed, and the network %s: %s", summary->name,
                  fresh ? "tries it again" : "returns to the old version",
@@ -572,6 +563,7 @@ void concerns_check_upgrade(const struct agent *agent, struct concerns *all)
         report_upgrade_trial(&summary, plan, all);
     }
     check_upgrade_plan(agent, &summary, plan, all);
+    concerns_check_loss(agent, all);
     json_decref(plan);
 }
 

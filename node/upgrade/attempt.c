@@ -22,6 +22,7 @@
 #include "node/base/node_options.h"
 #include "node/base/disk.h"
 #include "node/backup/backup.h"
+#include "node/chain/unexported.h"
 #include "node/home/places.h"
 #include "node/backup/tree.h"
 #include "proto/base/encoding.h"
@@ -37,6 +38,10 @@
 #define PLAN "plan"
 #define DIGESTS "digests"
 #define FIX "fix"
+#define FIXED "fixed"
+#define EXPORTED "exported"
+#define KEEP "keep"
+#define KEPT_DIGITS 8 /* of the plan's id, in the name of a folder that is kept */
 #define STORE_END "-upgrade"
 #define GENESIS "genesis.json"
 #define DRAFT ".stagger-genesis"
@@ -113,15 +118,32 @@ static bool remove_from_upgrade_folder(const struct attempt_work *work, const ch
                          work->fault);
 }
 
+/* Removes the folder of an earlier upgrade, or renames it if its data of the halt are kept (A1). */
+static bool clear_earlier_upgrade(const struct attempt_work *work)
+{
+    char keep[COSMOVISOR_PATH_MAX], path[COSMOVISOR_PATH_MAX], plan[SMALL];
+    snprintf(keep, sizeof keep, "%s/" KEEP, work->store);
+    snprintf(path, sizeof path, "%s/halt", work->store);
+    if (access(keep, F_OK) != 0 || access(path, F_OK) != 0)
+        return remove_from_upgrade_folder(work, NULL);
+    disk_read_first_line(keep, plan, sizeof plan);
+    plan[strspn(plan, "0123456789abcdefABCDEF")] = '\0';
+    const char *name = strrchr(work->store, '/') + 1;
+    snprintf(path, sizeof path, "%.*s", (int)(name - work->store), work->store);
+    int OPENED above = disk_folder(path, work->fault);
+    snprintf(path, sizeof path, "%.3000s-%.*s", name, KEPT_DIGITS, plan);
+    return above >= 0 && (marked_rename(above, name, path) || disk_fault(work->store, work->fault));
+}
+
 /* Creates HOME/data-upgrade with the node's present genesis, and the file PLAN with the plan's id
- * and the previous version. Removes the folder of an earlier upgrade first. */
+ * and the previous version. Clears the folder of an earlier upgrade first. */
 static bool create_upgrade_folder(const struct attempt_work *work)
 {
     const struct attempt *attempt = work->attempt;
     char config[COSMOVISOR_PATH_MAX], line[SMALL];
     snprintf(config, sizeof config, "%s/config", attempt->home);
     snprintf(line, sizeof line, "%s %s\n", attempt->plan, attempt->before);
-    if (!remove_from_upgrade_folder(work, NULL))
+    if (!clear_earlier_upgrade(work))
         return false;
     int OPENED to = marked_create(AT_FDCWD, work->store, "upgrade", work->data, work->fault);
     return to >= 0 && attempt_set_owner(work, work->store) &&
@@ -167,6 +189,41 @@ bool attempt_read_previous_version(const char *home, const char *plan,
     bool good = locate_upgrade_folder(home, &work) && read_plan_note(work.store, PLAN, plan, note);
     snprintf(before, RUNTIME_TARGET_MAX, "%.199s", good ? note : "");
     return good;
+}
+
+uint32_t attempt_read_exported(const char *home, const char *plan, uint32_t attempt)
+{
+    struct fault ignored;
+    struct attempt_work work = {.fault = &ignored};
+    char name[32], note[SMALL];
+    snprintf(name, sizeof name, "%" PRIu32 "/" EXPORTED, attempt);
+    return locate_upgrade_folder(home, &work) && read_plan_note(work.store, name, plan, note)
+               ? unexported_parse(note)
+               : 0;
+}
+
+bool attempt_keep_halt_data(const char *home, const char *plan, struct fault *fault)
+{
+    struct attempt_work work = {.fault = fault};
+    return locate_upgrade_folder(home, &work) && write_text_file(&work, work.store, KEEP, plan);
+}
+
+const char *attempt_find_halt_data(const char *home, const char *plan,
+                                   char path[COSMOVISOR_PATH_MAX])
+{
+    struct fault ignored;
+    struct attempt_work work = {.fault = &ignored};
+    char note[SMALL];
+    *path = '\0';
+    if (!locate_upgrade_folder(home, &work))
+        return path;
+    if (read_plan_note(work.store, PLAN, plan, note))
+        snprintf(path, COSMOVISOR_PATH_MAX, "%s/halt", work.store);
+    else
+        snprintf(path, COSMOVISOR_PATH_MAX, "%s-%.*s/halt", work.store, KEPT_DIGITS, plan);
+    if (access(path, F_OK) != 0)
+        *path = '\0';
+    return path;
 }
 
 /* Returns whether an attempt has put the data of the halt aside. Whatever is in HOME/data is then an
@@ -446,15 +503,16 @@ static bool write_genesis_note(const struct attempt_work *work, const char *fold
     return write_text_file(work, folder, name, line);
 }
 
-static bool write_digests(const struct attempt_work *work, const char *folder,
-                          const uint8_t genesis[HASH_SIZE])
+/* Notes the SHA-256 that this genesis has with the version of a fix, or for NULL with none. */
+static bool write_digest(const struct attempt_work *work, const char *folder,
+                         const uint8_t genesis[HASH_SIZE], const char *version)
 {
-    uint8_t state[HASH_SIZE];
-    char bare[HEX_TEXT(HASH_SIZE)];
-    if (!attempt_hash_state(work, folder, state))
+    uint8_t hash[HASH_SIZE];
+    char digits[HEX_TEXT(HASH_SIZE)];
+    if (!attempt_hash_state(work, folder, version, hash))
         return false;
-    hex_encode(state, HASH_SIZE, bare);
-    return write_genesis_note(work, folder, DIGESTS, genesis, bare);
+    hex_encode(hash, HASH_SIZE, digits);
+    return write_genesis_note(work, folder, version ? FIXED : DIGESTS, genesis, digits);
 }
 
 struct attempt_genesis attempt_read_genesis(const char *home, uint32_t attempt,
@@ -473,7 +531,23 @@ struct attempt_genesis attempt_read_genesis(const char *home, uint32_t attempt,
         memset(known.state, 0, HASH_SIZE);
     if (read_plan_note(folder, FIX, whole, note))
         text_fit(known.fix, sizeof known.fix, "%s", note);
+    if (!read_plan_note(folder, FIXED, whole, note) ||
+        !hex_decode(note, strlen(note), known.fixed, HASH_SIZE))
+        memset(known.fixed, 0, HASH_SIZE);
     return known;
+}
+
+/* Builds the genesis in `folder`, and the notes on it. */
+static bool build_attempt_genesis(const struct attempt_work *work, const char *folder,
+                                  uint8_t genesis[HASH_SIZE])
+{
+    char list[UNEXPORTED_TEXT_MAX], line[SMALL];
+    uint32_t exported;
+    if (!attempt_write_genesis(work, folder, genesis, &exported) ||
+        !write_digest(work, folder, genesis, NULL))
+        return false;
+    snprintf(line, sizeof line, "%s %s\n", work->attempt->plan, unexported_list(exported, list));
+    return exported == 0 || write_text_file(work, folder, EXPORTED, line);
 }
 
 /* Creates the folder `part` with the attempt's data, and its genesis.json if it needs one, whose
@@ -482,8 +556,7 @@ static bool build_attempt_folder(const struct attempt_work *work, const char *pa
                                  uint8_t genesis[HASH_SIZE])
 {
     return create_owned_folder(work, part) &&
-           (work->attempt->rung.form == FORM_DATA ||
-            (attempt_write_genesis(work, part, genesis) && write_digests(work, part, genesis))) &&
+           (work->attempt->rung.form == FORM_DATA || build_attempt_genesis(work, part, genesis)) &&
            build_attempt_data(work, part);
 }
 
@@ -578,7 +651,8 @@ static bool adapt_genesis_to_fix(const struct attempt_work *work, const char *fo
     char version[ATTEMPT_VERSION_MAX];
     if (!roll_hash_set(agreed) || !attempt_needs_other_version(work, folder, version))
         return true;
-    return write_digests(work, folder, agreed) &&
+    return write_digest(work, folder, agreed, NULL) &&
+           write_digest(work, folder, agreed, version) &&
            write_genesis_note(work, folder, FIX, agreed, version) &&
            attempt_replace_version(work, folder, version);
 }

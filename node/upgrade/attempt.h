@@ -11,6 +11,9 @@
  *         0/data, genesis.json   made for attempt 0, with `export`, the state that it was made from
  *         0/digests              of that genesis as it was built: with the version that it names, and without
  *         0/fix                  the version that it names instead, since a fixed binary has come
+ *         0/fixed                its SHA-256 with that version
+ *         0/exported             the modules of chain/unexported.h whose records the export has
+ *         keep                   the upgrade has lost records, which only halt/ still has
  *
  *     attempt_make()      copies the data of the halt --> N/data
  *                         or converts the old binary's export into the next genesis or the
@@ -24,7 +27,8 @@
  * new one next to the node. So this is the same for all drivers. What root creates is given to
  * the owner of the data.
  *
- *   A1 the data of the halt stay as they are until the next upgrade takes this folder.
+ *   A1 the data of the halt stay as they are until the next upgrade takes this folder. With `keep`,
+ *      that upgrade renames the folder to data-upgrade-ID, and only the operator removes it.
  *   A2 data never come without a signing state, and never with one below `own`. Those that are put
  *      aside have none, so that no node signs with them again.
  *   A3 nothing is touched while the node runs.
@@ -107,11 +111,20 @@ MUST_CHECK bool attempt_unhide_signing_state(const char *home, struct fault *fau
 struct attempt_genesis {
     uint8_t state[HASH_SIZE];      /* its SHA-256 without the version; zeros if none was computed */
     char fix[ATTEMPT_VERSION_MAX]; /* the version that a fixed binary has given it, or "" */
+    uint8_t fixed[HASH_SIZE];      /* its SHA-256 with that version, or zeros */
 };
 
 /* Reads that for the attempt's genesis which was built with this SHA-256. */
 struct attempt_genesis attempt_read_genesis(const char *home, uint32_t attempt,
                                             const uint8_t genesis[HASH_SIZE]);
+
+/* Returns the modules of chain/unexported.h whose records were in the export for this attempt. */
+uint32_t attempt_read_exported(const char *home, const char *plan, uint32_t attempt);
+/* Keeps later upgrades from removing the data of this plan's halt (A1). */
+MUST_CHECK bool attempt_keep_halt_data(const char *home, const char *plan, struct fault *fault);
+/* Writes where those data are, or "" if they are gone. Returns `path`. */
+const char *attempt_find_halt_data(const char *home, const char *plan,
+                                   char path[COSMOVISOR_PATH_MAX]);
 
 /* --- attempt_genesis.c --- */
 
@@ -131,13 +144,14 @@ MUST_CHECK bool attempt_set_owner(const struct attempt_work *work, const char *p
 
 /* Runs the old binary's `export` on the data at the halt, and converts the result into
  * FOLDER/genesis.json. If the export fails or is not of the last block, it downloads the genesis
- * from a node that runs it. `genesis` receives its SHA-256. */
+ * from a node that runs it. `genesis` receives its SHA-256, and `exported` the result of
+ * unexported_find_in_export(). */
 MUST_CHECK bool attempt_write_genesis(const struct attempt_work *work, const char *folder,
-                                      uint8_t genesis[HASH_SIZE]);
+                                      uint8_t genesis[HASH_SIZE], uint32_t *exported);
 
-/* Computes the SHA-256 of FOLDER/genesis.json without app_state.upgrade.version. */
+/* Computes the SHA-256 of FOLDER/genesis.json with this app_state.upgrade.version, or with none. */
 MUST_CHECK bool attempt_hash_state(const struct attempt_work *work, const char *folder,
-                                   uint8_t state[HASH_SIZE]);
+                                   const char *version, uint8_t state[HASH_SIZE]);
 
 /* Returns whether the new binary demands a different version than FOLDER/genesis.json names, and
  * writes that to `version`. A binary that does not tell demands none. */

@@ -15,6 +15,7 @@
 #include "node/genesis/update.h"
 #include "node/base/disk.h"
 #include "node/chain/session.h"
+#include "node/chain/unexported.h"
 #include "node/upgrade/attempt.h"
 #include "proto/base/encoding.h"
 #include "proto/base/input.h"
@@ -130,12 +131,12 @@ static bool write_with_version(const char *from, const char *version, const char
     return good;
 }
 
-bool attempt_hash_state(const struct attempt_work *work, const char *folder,
+bool attempt_hash_state(const struct attempt_work *work, const char *folder, const char *version,
                         uint8_t state[HASH_SIZE])
 {
     char path[COSMOVISOR_PATH_MAX];
     snprintf(path, sizeof path, "%.3000s/genesis.json", folder);
-    return write_with_version(path, NULL, NULL, state, work->fault);
+    return write_with_version(path, version, NULL, state, work->fault);
 }
 
 bool attempt_needs_other_version(const struct attempt_work *work, const char *folder,
@@ -343,7 +344,7 @@ static bool fetch_genesis_from_others(const struct attempt_work *work, const cha
 /* --- the entry point --- */
 
 bool attempt_write_genesis(const struct attempt_work *work, const char *folder,
-                           uint8_t genesis[HASH_SIZE])
+                           uint8_t genesis[HASH_SIZE], uint32_t *exported)
 {
     const struct attempt *attempt = work->attempt;
     char home[COSMOVISOR_PATH_MAX], out[COSMOVISOR_PATH_MAX], path[COSMOVISOR_PATH_MAX];
@@ -362,6 +363,7 @@ bool attempt_write_genesis(const struct attempt_work *work, const char *folder,
     bool good = (whole ? convert_export(work, export, path, genesis)
                        : fetch_genesis_from_others(work, path, genesis)) &&
                 attempt_set_owner(work, path);
+    *exported = export ? unexported_find_in_export(export) : 0;
     state_close(&export);
     return good;
 }

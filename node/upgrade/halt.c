@@ -67,6 +67,7 @@ static bool persist_state(struct halt *halt)
     const struct ladder_memory before = halt->kept.memory;
     voters_save(halt);
     verdict_record_attempt(halt, &before);
+    loss_record_if_final(halt);
     enter_era_if_final(halt);
     halt->kept.memory = halt->core.memory;
     halt->kept.charter = agent->charter.id;
@@ -304,6 +305,7 @@ static void remember_new_plan(struct halt *halt, const struct query_plan *plan,
              kind == LADDER_FORK_ID ? plan->new_chain_id : halt->agent->self.chain_id);
     kept->go = false;
     kept->placed = 0;
+    rehearse_forget(halt);
     halt->agent->upgrade->node.falls = 0;
 }
 

@@ -22,6 +22,7 @@
 #ifndef STAGGER_NODE_UPGRADE_HALT_INTERNAL_H
 #define STAGGER_NODE_UPGRADE_HALT_INTERNAL_H
 
+#include "coord/outlook.h"
 #include "node/binary/ready.h"
 #include "node/base/errand.h"
 #include "node/upgrade/attempt.h"
@@ -92,11 +93,18 @@ struct halt {
     struct halt_voters voters;
     struct statement built;        /* attempt, genesis and state of the latest build */
     char fix[ATTEMPT_VERSION_MAX]; /* the version that a fixed binary has given it, or "" */
+    uint8_t fixed[HASH_SIZE];      /* the SHA-256 of the file with that version, or zeros */
     struct halt_rehearsal rehearsal;
     struct halt_checksum announced;
     struct halt_steps work;
     struct halt_follow follow;
 };
+
+/* Returns whether the agent's checks have proven that no version would start on this host. */
+static inline bool upgrade_is_host_unfit(const struct start_findings *findings)
+{
+    return *findings->of_host && !findings->can_be_repaired;
+}
 
 /* Returns whether an upgrade is scheduled and the chain has not halted for it yet. */
 static inline bool halt_is_planned(const struct halt *halt)
@@ -216,6 +224,11 @@ void voters_free(struct halt_voters *voices);
  * again after the operator's confirmation if it has not passed in the sandbox. Stops it once the
  * upgrade is no longer READY, as at the halt. */
 void rehearse_if_due(struct halt *halt);
+/* Ends the rehearsal of an earlier plan, so that a new plan gets its own. */
+void rehearse_forget(struct halt *halt);
+/* Returns how the present binary has failed its latest rehearsal for this plan, or "" if it has not.
+ * One that could not run has not failed. */
+const char *rehearse_get_failure(const struct halt *halt);
 /* Starts a child process that computes from this node's genesis the rollback_checksum that the
  * scheduled plan should have, into halt->announced.text. Does nothing if that is running or done,
  * or failed recently. */
@@ -243,11 +256,15 @@ MUST_CHECK bool reopen_describe_mempool(const struct halt *halt, char *text, siz
 
 struct halt_power {
     int64_t total, needed, heard, ready;
+    int64_t prepared; /* it lacks at most a confirmation, or a good rehearsal */
     /* in the present attempt; the genesis that we name */
     int64_t halted, genesis, launched, enrolled;
 };
 
-/* Sums the voting power that has reached each stage of the upgrade. */
+/* Returns what a voter means for the coming halt, by its vote and by what its agent reports. */
+enum outlook_part halt_classify_voter(const struct halt *halt, uint32_t who);
+/* Sums the voting power that has reached each stage of the upgrade. Before the halt, it counts the
+ * validators that will be in the set after it. */
 struct halt_power halt_sum_power(const struct halt *halt);
 /* Returns whether an upgrade with a halt is scheduled, and this node lacks nothing for it. */
 bool halt_is_ready(const struct halt *halt);

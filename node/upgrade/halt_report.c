@@ -58,6 +58,54 @@ static struct roll_record get_voter_record(const struct halt *halt, uint32_t who
     return record;
 }
 
+/* --- who will act without a person --- */
+
+static bool is_before_halt(const struct halt *halt)
+{
+    return halt_is_planned(halt) && !halt_has_begun(halt);
+}
+
+static enum statement_intent get_own_intent(const struct halt *halt)
+{
+    if (*rehearse_get_failure(halt))
+        return STATEMENT_REHEARSAL_FAILED;
+    return halt->asks ? STATEMENT_UNCONFIRMED : STATEMENT_CONFIRMED;
+}
+
+static struct statement build_own_statement(const struct halt *halt);
+
+/* A binary that is not tried before the confirmation keeps its agent in PREPARING. */
+static enum outlook_part classify_host(enum roll_word word, unsigned missing)
+{
+    unsigned intent = missing & STATEMENT_INTENT_MASK;
+    if (word == ROLL_SILENT)
+        return OUTLOOK_SILENT;
+    if (word > ROLL_READY)
+        return OUTLOOK_READY;
+    if (intent == STATEMENT_REHEARSAL_FAILED)
+        return OUTLOOK_FAILED;
+    if (intent == STATEMENT_UNCONFIRMED && !(missing & (STATEMENT_NO_PROGRAM | STATEMENT_UNFIT)))
+        return OUTLOOK_UNCONFIRMED;
+    if (word == ROLL_PREPARING || intent == STATEMENT_UNCONFIRMED || (missing & STATEMENT_UNFIT))
+        return OUTLOOK_UNPREPARED;
+    return intent == STATEMENT_CONFIRMED ? OUTLOOK_READY : OUTLOOK_UNTOLD;
+}
+
+enum outlook_part halt_classify_voter(const struct halt *halt, uint32_t who)
+{
+    const struct chain_facts *facts = agent_facts(halt->agent);
+    const struct chain_ballot *ballot = plan_find_ballot(facts, &facts->next);
+    struct statement statement;
+    if (who == halt->voters.self)
+        statement = build_own_statement(halt);
+    else if (read_voter_statement(halt, who, &statement))
+        statement.words.word = halt->voters.voices[who].record.word;
+    return outlook_classify(&(struct outlook_validator){
+        .is_in_set = true,
+        .lacks_yes = ballot && chain_vote_missing(ballot, halt->voters.voters[who].account),
+        .host = classify_host(statement.words.word, statement.missing)});
+}
+
 /* --- sums of voting power --- */
 
 /* Returns whether a validator's gossip record is of the current attempt or a later one, and reports
@@ -87,14 +135,21 @@ struct halt_power halt_sum_power(const struct halt *halt)
 {
     /* A validator counts as ready if it could continue now, or has continued. */
     const struct roll *roll = &halt->voters.roll;
-    struct halt_power count = {.total = roll->total, .needed = 2 * roll->total / 3 + 1};
+    struct halt_power count = {.total = 0};
     for (uint32_t i = 0; i < roll->count; i++) {
         const struct roll_record record = get_voter_record(halt, i);
         int64_t power = halt->voters.voices[i].power;
+        enum outlook_part part =
+            is_before_halt(halt) ? halt_classify_voter(halt, i) : OUTLOOK_READY;
+        if (part == OUTLOOK_LEAVING)
+            continue;
+        count.total += power;
         count.heard += record.word != ROLL_SILENT ? power : 0;
-        count.ready += record.word >= ROLL_READY ? power : 0;
+        count.prepared += record.word >= ROLL_READY ? power : 0;
+        count.ready += record.word >= ROLL_READY && part == OUTLOOK_READY ? power : 0;
         add_attempt_power(halt, &record, power, &count);
     }
+    count.needed = 2 * count.total / 3 + 1;
     return count;
 }
 
@@ -135,6 +190,8 @@ static json_t *build_voter_json(const struct halt *halt, uint32_t who)
 static bool is_voter_awaited(const struct halt *halt, uint32_t who, const struct ladder_wait *wait)
 {
     const struct roll_record record = get_voter_record(halt, who);
+    if (is_before_halt(halt))
+        return halt_classify_voter(halt, who) < OUTLOOK_READY;
     if (halt_is_planned(halt))
         return record.word < ROLL_READY;
     if (who == halt->voters.self)
@@ -247,6 +304,8 @@ static const char *describe_missing_needs(const struct halt *halt)
                    : "";
     if (*describe_hindrance(halt))
         return describe_hindrance(halt);
+    if (program == READY_OK && is_before_halt(halt))
+        return rehearse_get_failure(halt);
     return program != READY_OK ? ready_get_text(halt->program->ready) : "";
 }
 
@@ -267,12 +326,14 @@ static struct statement build_own_statement(const struct halt *halt)
     unsigned missing = state == READY_UNFIT ? STATEMENT_UNFIT : STATEMENT_NO_PROGRAM;
     if (state == READY_OK || state == READY_UNTRIED)
         missing = 0;
+    if (upgrade_is_host_unfit(&halt->agent->node.findings))
+        missing |= STATEMENT_UNFIT;
     missing |= (*program->source.checksum ? 0U : STATEMENT_UNVERIFIED) |
                (program->undecided ? STATEMENT_UNDECIDED : 0U) |
                (halt->remote ? STATEMENT_NO_RETURN : 0U);
     statement.words.word = get_own_record(halt).word;
     if (statement.words.word == ROLL_PREPARING || statement.words.word == ROLL_READY)
-        statement.missing = (uint8_t)missing;
+        statement.missing = (uint8_t)(missing | get_own_intent(halt));
     if (digest && halt->core.memory.attempt == 0)
         memcpy(statement.program, digest, sizeof statement.program);
     bool takes_any_version = halt_get_attempt(halt).form == FORM_RETURNED || *halt->fix;
@@ -350,9 +411,9 @@ static const char *describe_ladder_state(enum ladder_state state)
 static void describe_return(const struct halt *halt, const struct halt_power *count, char *text,
                             size_t size)
 {
-    bool can_begin = count->ready >= count->needed;
+    bool can_begin = count->prepared >= count->needed;
     int64_t bound = sum_power_without_return(halt, can_begin ? ROLL_READY : ROLL_SILENT);
-    int64_t able = (can_begin ? count->ready : count->heard) - bound;
+    int64_t able = (can_begin ? count->prepared : count->heard) - bound;
     if (bound > 0 && able < count->needed)
         snprintf(text, size,
                  "if the upgrade fails, the agents cannot bring the network back: validators with "
@@ -372,7 +433,7 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
     struct ladder_wait wait = {.question.ask = ROLL_HEARD};
     const char *why = *describe_missing_needs(halt) ? describe_missing_needs(halt)
                                                     : ready_get_text(halt->program->ready);
-    bool is_ready = get_own_record(halt).word == ROLL_READY;
+    bool is_ready = get_own_record(halt).word == ROLL_READY && !*rehearse_get_failure(halt);
     const char *fell = m->ends > 0 ? halt->agent->node.failure : "";
     if (halt_has_network_left(halt->agent)) {
         snprintf(text, size,
@@ -473,14 +534,16 @@ static json_t *build_attempt_json(const struct halt *halt)
     bool named =
         m->state >= LADDER_AGREEING && m->state != LADDER_PROVEN && attempt.form != FORM_DATA;
     (void)!reopen_describe_mempool(halt, transactions, sizeof transactions);
-    return json_pack("{s:b, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "asks",
+    const uint8_t *file = roll_hash_set(halt->fixed) ? halt->fixed : m->genesis;
+    return json_pack("{s:b, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "asks",
                      halt->asks && m->state <= LADDER_READY, "attempt", (int)m->attempt, "first",
                      m->begun ? json_number(attempt.first.n) : json_null(), "seen",
                      m->seen.n > 0 ? json_number(m->seen.n) : json_null(), "proof",
                      m->begun ? json_number(attempt.first.n + halt->policy.trial) : json_null(),
                      "power", build_power_json(halt), "missing", list_awaited_voters(halt),
-                     "genesis", named ? json_hex(m->genesis, HASH_SIZE) : json_null(),
-                     "transactions", json_some(transactions));
+                     "genesis", named ? json_hex(file, HASH_SIZE) : json_null(), "agreed_genesis",
+                     named ? json_hex(m->genesis, HASH_SIZE) : json_null(), "transactions",
+                     json_some(transactions));
 }
 
 /* Returns the JSON keys about the preparation: what is missing, the binaries, the rehearsal and the

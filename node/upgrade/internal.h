@@ -4,6 +4,7 @@
  *     upgrade.c      creates the state, and passes on events and the operator's commands
  *     steps.c        passes on the steps that the owner of the node runs
  *     report.c       describes the present upgrade, in a sentence and as JSON
+ *     prospect*.c    answers whether the network will get through the halt (prospect.h)
  *     confirmed.c    remembers which plan the operator has confirmed
  *     at_height.c    upgrades at a height, as cosmovisor does; height.h decides, and
  *                    home/upgrade_info.h reads what the node asks for
@@ -15,8 +16,10 @@
  *     rolling.c      upgrades in turns, while the chain continues
  *     missed_switch.c  finds the upgrade at which the node has halted without the others
  *     halt.c         upgrades with a halt; halt_internal.h lists the files below it
+ *     loss.c         follows what an export loses (loss.h)
  *     node_height.c  polls the node, to detect a halt and an attempt's progress
  *     verdict.c      records the outcome of each upgrade in the history (history.h)
+ *     rolling_installed.c  keeps a rolling plan done when a patch follows it
  *     next_binary.c  prepares the binary that the upgrade needs
  *     services.c     follows the other services that the plan lists
  *     era.c          watches which version follows the chain in which era
@@ -31,6 +34,7 @@
 #include "node/runtime/services.h"
 #include "node/upgrade/halt_internal.h"
 #include "node/upgrade/height.h"
+#include "node/upgrade/notes.h"
 #include "node/upgrade/upgrade.h"
 #include "node/upgrade/versions.h"
 
@@ -79,6 +83,13 @@ const struct query_plan *plan_find_passed_switch(const struct agent *agent);
 /* Returns whether the chain's answer without a plan shows that this one is cancelled. Once it is due,
  * the others might have carried it out, and a node that is behind might not have heard of it. */
 bool plan_is_cancellation_known(const struct agent *agent, struct instant due);
+
+/* Returns KIRA's scheduled plan, or else a proposed one, of which one that has passed comes first.
+ * Returns NULL if there is none. */
+const struct query_plan *plan_find_coming(const struct chain_facts *facts);
+/* Returns the votes on the plan, which can be NULL. Returns NULL if none is known. */
+const struct chain_ballot *plan_find_ballot(const struct chain_facts *facts,
+                                            const struct query_plan *plan);
 
 /* --- era.c --- */
 
@@ -373,6 +384,38 @@ MUST_CHECK bool rolling_confirm(struct agent *agent, struct fault *fault);
  * requested. */
 void rolling_withdraw_confirmation(struct agent *agent);
 
+/* --- rolling_installed.c --- */
+
+/* Notes when the rolling plan's version is installed, and forgets that after a rollback. */
+void rolling_follow_installation(struct agent *agent);
+/* Returns whether that version was installed, and a patch has replaced it since. */
+bool rolling_is_patched(const struct agent *agent);
+
+/* --- prospect.c --- */
+
+/* Has the validators' records read again soon, if one without a YES has entered or left the set. */
+void prospect_refresh_records(struct agent *agent);
+
+/* --- loss.c --- */
+
+struct upgrade_loss {
+    uint64_t proposal; /* for which the node was last asked */
+    int64_t again_ms;  /* zclock_mono(), as is the next */
+    bool is_asking;
+    /* The latest export: its start, its version, the modules that had records, its last line. */
+    struct errand *errand;
+    int64_t exported_ms;
+    char version[RUNTIME_TARGET_MAX];
+    uint32_t tried;
+    char line[ERRAND_LINE_MAX];
+};
+
+/* Asks for the records that a coming halt can lose, and tells the ladder's policy. */
+void loss_poll(struct agent *agent);
+/* Records what a final attempt has lost, and protects the data of the halt. It can be repeated. */
+void loss_record_if_final(struct halt *halt);
+void loss_close(struct upgrade_loss *loss);
+
 /* --- plan_requests.c --- */
 
 /* The plans of the latest answer that was not stale, and the one that the node has missed. */
@@ -398,6 +441,14 @@ MUST_CHECK bool confirmed_save_plan(const struct agent *agent, struct fault *fau
 /* Withdraws the operator's confirmation if the plan was replaced by one with the same name and
  * different resources. */
 void confirmed_check_plan(struct agent *agent);
+/* Returns the proposal that `stagger upgrade go` would confirm before it is scheduled, or NULL. It
+ * is the only one that has passed or has this validator's YES, so that no stranger's is taken. */
+const struct query_plan *confirmed_find_proposal(const struct agent *agent);
+/* Saves that confirmation, or forgets it if `plan` is NULL. */
+bool confirmed_save_proposal(struct plan_notes *notes, const struct query_plan *plan,
+                             struct fault *fault);
+/* Returns whether the operator has confirmed exactly this plan as a proposal. */
+bool confirmed_has_proposal(const struct plan_notes *notes, const struct query_plan *plan);
 
 /* --- services.c --- */
 
@@ -433,6 +484,8 @@ struct upgrade {
     struct query_plan missed; /* missed_switch_poll() */
     struct standing_plans standing;
     struct upgrade_services services;
+    struct upgrade_loss loss;
+    struct plan_notes notes;
     struct halt halt; /* halt_internal.h */
 };
 

@@ -115,6 +115,33 @@ const struct query_plan *plan_find_latest(const struct agent *agent)
     return facts->next.present ? &facts->next : &facts->current;
 }
 
+const struct query_plan *plan_find_coming(const struct chain_facts *facts)
+{
+    const struct query_plan *found = NULL;
+    if (facts->next.present)
+        return facts->next.upgrade_time_s > 0 ? &facts->next : NULL;
+    for (uint32_t i = 0; i < facts->ballot_count; i++) {
+        const struct query_plan *plan = &facts->ballots[i].plan;
+        bool can_come = !facts->ballots[i].scheduled && plan->upgrade_time_s > plan->enacted_s;
+        if (can_come && (!found || (plan->vote_over && !found->vote_over)))
+            found = plan;
+    }
+    return found;
+}
+
+const struct chain_ballot *plan_find_ballot(const struct chain_facts *facts,
+                                            const struct query_plan *plan)
+{
+    for (uint32_t i = 0; plan && i < facts->ballot_count; i++) {
+        const struct chain_ballot *ballot = &facts->ballots[i];
+        /* The plan is read before its votes, which can still be those of the open vote. */
+        bool is_current = plan != &facts->next || ballot->scheduled || ballot->plan.vote_over;
+        if (ballot->plan.proposal == plan->proposal && ballot->vote_count > 0 && is_current)
+            return ballot;
+    }
+    return NULL;
+}
+
 const struct query_plan *plan_find_passed_switch(const struct agent *agent)
 {
     const struct query_plan *plan = plan_find_scheduled(agent, METHOD_HALT);

@@ -1,2 +1,207 @@
 /* Collects the facts for the answer before a halt (prospect.h). */
-#include <stddef.h>
+#include "node/upgrade/prospect.h"
+
+#include <string.h>
+
+#include "node/base/json_value.h"
+#include "node/upgrade/internal.h"
+
+#define LISTED_MAX 100                      /* of each part */
+#define CANCEL_MS (INT64_C(30) * 60 * 1000) /* where people, and no voting time, set the pace */
+#define YEAR_S (UINT64_C(365) * 86400)
+#define RECORDS_MS 5000
+
+/* Counts a validator, and lists it. Takes ownership of `who`. */
+static void add_validator(struct prospect *prospect, enum outlook_part part, json_t *who)
+{
+    outlook_count(&prospect->tally, part, in_number(who, "power"));
+    if (in_bool(who, "me"))
+        prospect->own = part;
+    if (!prospect->called[part])
+        prospect->called[part] = json_array();
+    if (json_array_size(prospect->called[part]) < LISTED_MAX)
+        (void)json_array_append(prospect->called[part], who);
+    json_decref(who);
+}
+
+/* --- a plan with a height --- */
+
+static void add_listed_validators(struct prospect *prospect, enum outlook_part part,
+                                  const json_t *list)
+{
+    for (size_t i = 0; i < json_array_size(list); i++)
+        add_validator(prospect, part, json_copy(json_array_get(list, i)));
+}
+
+static void collect_at_height(const json_t *upgrade, struct prospect *prospect)
+{
+    const json_t *sums = json_object_get(upgrade, "readiness");
+    if (!sums)
+        return;
+    prospect->name = in_text(upgrade, "name");
+    prospect->is_scheduled = true;
+    prospect->timing.cancel_ms = CANCEL_MS;
+    add_listed_validators(prospect, OUTLOOK_UNPREPARED,
+                          json_object_get(sums, "not_ready_validators"));
+    add_listed_validators(prospect, OUTLOOK_SILENT, json_object_get(sums, "unknown_validators"));
+    prospect->tally.power[OUTLOOK_READY] = in_number(sums, "ready");
+    prospect->tally.power[OUTLOOK_UNPREPARED] = in_number(sums, "not_ready");
+    prospect->tally.power[OUTLOOK_SILENT] = in_number(sums, "unknown");
+}
+
+/* --- a plan with a time --- */
+
+static json_t *describe_validator(const struct agent *agent, const uint8_t address[ADDRESS_SIZE],
+                                  int64_t power)
+{
+    const struct query_record *record = chain_record_at(agent_facts(agent), address);
+    return json_pack("{s:o, s:o, s:I, s:b}", "moniker", json_text(record ? record->moniker : ""),
+                     "address", json_hex(address, ADDRESS_SIZE), "power", (json_int_t)power, "me",
+                     memcmp(address, agent->self.validator, ADDRESS_SIZE) == 0);
+}
+
+/* Returns the validator's power in the next block, which is newer than its record. */
+static int64_t find_power_in_set(const struct view *view, const struct query_record *record)
+{
+    uint32_t index = view_find(view, record->consensus);
+    if (index == VALIDATOR_NONE || !view_in_set(view, index, height_after(view_head(view), 1)))
+        return 0;
+    return view_validator(view, index)->power;
+}
+
+/* Adds the validators of which only the chain tells: those out of the set, and with `adds_set` the
+ * others too. */
+static void add_records(const struct agent *agent, const struct chain_ballot *ballot, bool adds_set,
+                        struct prospect *prospect)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    for (uint32_t i = 0; i < facts->record_count; i++) {
+        const struct query_record *record = &facts->records[i];
+        int64_t power = find_power_in_set(agent_view(agent), record);
+        const struct outlook_validator validator = {
+            .is_in_set = power > 0,
+            .is_inactive = record->status == COORD_INACTIVE,
+            .lacks_yes = ballot && chain_vote_missing(ballot, record->account)};
+        if (adds_set || !validator.is_in_set)
+            add_validator(prospect, outlook_classify(&validator),
+                          describe_validator(agent, record->consensus, power));
+    }
+}
+
+/* Returns how long a phase of a proposal takes that needs both so many seconds and blocks. */
+static int64_t estimate_phase_ms(uint64_t seconds, uint64_t blocks, int64_t block_ms)
+{
+    int64_t by_time_ms = (int64_t)(seconds < YEAR_S ? seconds : YEAR_S) * 1000;
+    int64_t by_blocks_ms = (int64_t)(blocks < YEAR_S ? blocks : YEAR_S) * block_ms;
+    return by_time_ms > by_blocks_ms ? by_time_ms : by_blocks_ms;
+}
+
+static int64_t estimate_cancellation_ms(const struct chain_facts *facts, int64_t block_ms)
+{
+    const struct query_properties *rules = &facts->properties;
+    if (!facts->properties_at.known)
+        return CANCEL_MS;
+    return estimate_phase_ms(rules->minimum_proposal_end_time_s, rules->min_proposal_end_blocks,
+                             block_ms) +
+           estimate_phase_ms(rules->proposal_enactment_time_s, rules->min_proposal_enactment_blocks,
+                             block_ms);
+}
+
+/* Returns a proposal that would cancel the plan before it is due, or NULL. One that has passed comes
+ * first. sekaid cancels the scheduled plan whatever name the proposal has. */
+static const struct query_plan *find_cancellation(const struct agent *agent, struct instant due)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    const struct query_plan *found = NULL;
+    int64_t block_ms = agent_block_ms(agent) > 0 ? agent_block_ms(agent) : 1;
+    int64_t last_height =
+        (int64_t)view_head(agent_view(agent)).n + instant_since(due, upgrade_now(agent)) / block_ms;
+    for (uint32_t i = 0; i < facts->cancel_count; i++) {
+        const struct query_plan *one = &facts->ballots[facts->ballot_count + i].plan;
+        bool is_in_time = one->enacted_s < due.ms / 1000 && one->enacted_height < last_height;
+        if (is_in_time && (!found || one->vote_over))
+            found = one;
+    }
+    return found;
+}
+
+static void collect_at_time(const struct agent *agent, struct prospect *prospect)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    const struct halt *halt = &agent->upgrade->halt;
+    const struct query_plan *plan = plan_find_coming(facts);
+    bool has_reports = halt_is_planned(halt);
+    if (!plan && !has_reports)
+        return;
+    const struct instant due = has_reports ? halt->core.memory.plan.time : chain_upgrade_time(plan);
+    const struct query_plan *cancellation = find_cancellation(agent, due);
+    const struct chain_ballot *ballot = plan_find_ballot(facts, plan);
+    prospect->has_time = true;
+    prospect->is_scheduled = has_reports || facts->next.present;
+    prospect->timing =
+        (struct outlook_timing){.left_ms = instant_since(due, upgrade_now(agent)),
+                                .cancel_ms = estimate_cancellation_ms(facts, agent_block_ms(agent)),
+                                .is_vote_open = !prospect->is_scheduled && !plan->vote_over,
+                                .expects_reports = has_reports && agent->gossip};
+    if (prospect->timing.left_ms <= 0 ||
+        (prospect->is_scheduled && cancellation && cancellation->vote_over))
+        return;
+    prospect->cancellation = cancellation && !cancellation->vote_over ? cancellation->proposal : 0;
+    prospect->tally.are_votes_unknown = !ballot || !facts->records_at.known;
+    for (uint32_t i = 0; has_reports && i < halt->voters.roll.count; i++)
+        add_validator(prospect, halt_classify_voter(halt, i),
+                      describe_validator(agent, halt->voters.voters[i].validator,
+                                         halt->voters.voices[i].power));
+    add_records(agent, ballot, !has_reports, prospect);
+
+    /* A rolling plan needs no host at its time, but the chain pauses validators for it too. */
+    if (has_reports)
+        prospect->name = halt->kept.name;
+    else if (plan_get_method(plan) == METHOD_HALT || outlook_decide(&prospect->tally).is_fatal)
+        prospect->name = plan->name;
+}
+
+void prospect_refresh_records(struct agent *agent)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    if (!agent_is_ready(agent) || !plan_find_coming(facts) ||
+        zclock_mono() - agent->follow.records_asked_ms < RECORDS_MS)
+        return;
+    const struct chain_ballot *ballot = plan_find_ballot(facts, plan_find_coming(facts));
+    for (uint32_t i = 0; ballot && i < facts->record_count; i++) {
+        const struct query_record *record = &facts->records[i];
+        if ((record->status == COORD_ACTIVE) !=
+                (find_power_in_set(agent_view(agent), record) > 0) &&
+            chain_vote_missing(ballot, record->account))
+            agent->follow.records_asked_ms = 0;
+    }
+}
+
+/* --- both --- */
+
+bool prospect_is_overtaken(const struct agent *agent)
+{
+    const struct query_plan *next = &agent_facts(agent)->next;
+    return next->present && next->upgrade_time_s > 0 &&
+           upgrade_now(agent).ms >= chain_upgrade_time(next).ms;
+}
+
+struct prospect prospect_collect(const struct agent *agent, const json_t *upgrade)
+{
+    struct prospect prospect = {.own = OUTLOOK_OUTSIDE};
+    if (!agent->upgrade || !agent_is_ready(agent) || agent->follow.halted || agent->life.suspended)
+        return prospect;
+    if (agent->upgrade->timed)
+        collect_at_time(agent, &prospect);
+    else if (in_number(upgrade, "height") > (int64_t)view_head(agent_view(agent)).n)
+        collect_at_height(upgrade, &prospect);
+    prospect.outlook = outlook_decide(&prospect.tally);
+    return prospect;
+}
+
+void prospect_free(struct prospect *prospect)
+{
+    for (int part = 0; part < OUTLOOK_PART_COUNT; part++)
+        json_decref(prospect->called[part]);
+    *prospect = (struct prospect){.name = NULL};
+}

@@ -1,2 +1,184 @@
 /* Puts the answer before a halt into words, and into JSON (prospect.h). */
-#include <stddef.h>
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "node/base/json_value.h"
+#include "node/upgrade/loss.h"
+#include "node/upgrade/prospect.h"
+
+#define NAMED_MAX 4 /* of each cause, in a sentence */
+
+/* The reasons to call a validator's operator, the worst first. */
+static const struct cause {
+    enum outlook_part part;
+    const char *code, *label;
+    const char *advice; /* for the operators of those validators */
+} causes[] = {
+    {OUTLOOK_BLOCKING, "blocks", "paused or jailed without a YES vote",
+     " (each must be back in the set by then: `stagger unpause`, or `stagger tx unpause` without "
+     "an agent)"},
+    {OUTLOOK_FAILED, "rehearsal", "failed rehearsal", " (each needs a fixed binary)"},
+    {OUTLOOK_UNCONFIRMED, "unconfirmed", "not confirmed", " (each runs `stagger upgrade go`)"},
+    {OUTLOOK_UNPREPARED, "unprepared", "binary or host not ready",
+     " (`stagger status` there shows what to do)"},
+    {OUTLOOK_UNTOLD, "untold", "agent too old to report a confirmation", ""},
+    {OUTLOOK_SILENT, "silent", "no report from an agent", ""},
+    {OUTLOOK_LEAVING, "leaves", "no YES vote, so paused at the upgrade", ""},
+};
+#define CAUSE_COUNT (sizeof causes / sizeof *causes)
+
+/* Returns whether the validators of this part are worth naming. If this agent could hear no report,
+ * a missing one says nothing about them. */
+static bool is_cause_named(const struct prospect *prospect, enum outlook_part part)
+{
+    if (part == OUTLOOK_SILENT && prospect->has_time && !prospect->timing.expects_reports)
+        return false;
+    return prospect->tally.count[part] > 0 &&
+           !(part == OUTLOOK_LEAVING && prospect->timing.is_vote_open);
+}
+
+/* Returns the command that cancels the plan, which is empty if there is none, or no time for it. */
+static struct shell_line advise_cancellation(const struct prospect *prospect)
+{
+    char number[24];
+    snprintf(number, sizeof number, "%" PRIu64, prospect->cancellation);
+    if (prospect->cancellation > 0)
+        return SHELL_LINE("stagger", "tx", "vote", "--proposal", number, "--option", "yes");
+    if (!prospect->has_time || prospect->timing.left_ms <= prospect->timing.cancel_ms)
+        return (struct shell_line){.count = 0};
+    return SHELL_LINE("stagger", "tx", "cancel-upgrade", "--name", prospect->name);
+}
+
+struct shell_line prospect_advise(const struct prospect *prospect)
+{
+    const struct shell_line cancel = advise_cancellation(prospect);
+    const struct outlook *outlook = &prospect->outlook;
+    bool is_version_bad = outlook->total - prospect->tally.power[OUTLOOK_FAILED] < outlook->needed;
+    if (prospect->own == OUTLOOK_BLOCKING)
+        return SHELL_LINE("stagger", "unpause");
+    if ((outlook->is_fatal || is_version_bad) && shell_has_command(&cancel))
+        return cancel;
+    if (prospect->own == OUTLOOK_UNCONFIRMED)
+        return SHELL_LINE("stagger", "upgrade", "go");
+    return SHELL_LINE("stagger", "upgrade", "status");
+}
+
+/* Returns the answer as it is shown. While votes can still come, there is none. */
+static enum outlook_answer get_shown_answer(const struct prospect *prospect)
+{
+    return prospect->timing.is_vote_open ? OUTLOOK_NOT_KNOWN : prospect->outlook.answer;
+}
+
+static void write_answer(FILE *out, const struct prospect *prospect)
+{
+    static const char *const answers[] = {
+        [OUTLOOK_NOT_KNOWN] = "it is not known whether the network gets through upgrade",
+        [OUTLOOK_WILL_CONTINUE] = "the network will continue after upgrade",
+        [OUTLOOK_WILL_NOT] = "the network will not continue after upgrade"};
+    const struct outlook *outlook = &prospect->outlook;
+    fprintf(out, "%s %.60s: ", answers[get_shown_answer(prospect)], prospect->name);
+    if (prospect->timing.is_vote_open)
+        fputs("its vote is still open", out);
+    else if (outlook->is_fatal)
+        fputs("the chain will stop for good", out);
+    else if (!prospect->is_scheduled)
+        fputs("agents report once the plan is scheduled", out);
+    else
+        fprintf(out, "%" PRId64 " of %" PRId64 " voting power is ready, %" PRId64 " is needed",
+                outlook->ready, outlook->total, outlook->needed);
+    if (!prospect->is_scheduled || outlook->answer != OUTLOOK_NOT_KNOWN)
+        return;
+    if (prospect->has_time && !prospect->timing.expects_reports)
+        fputs("; this agent hears no reports", out);
+    if (prospect->tally.are_votes_unknown)
+        fputs("; the votes could not be read", out);
+}
+
+static void write_cause(FILE *out, const struct prospect *prospect, const struct cause *cause)
+{
+    const json_t *list = prospect->called[cause->part];
+    uint32_t count = prospect->tally.count[cause->part];
+    fprintf(out, "; %s: ", cause->label);
+    for (size_t i = 0; i < json_array_size(list) && i < NAMED_MAX; i++) {
+        const json_t *who = json_array_get(list, i);
+        fputs(i > 0 ? ", " : "", out);
+        if (*in_text(who, "moniker"))
+            fprintf(out, "%.30s", in_text(who, "moniker"));
+        else
+            fprintf(out, "%.8s", in_text(who, "address"));
+    }
+    if (count > NAMED_MAX)
+        fprintf(out, " and %" PRIu32 " more", count - NAMED_MAX);
+    fputs(cause->advice, out);
+}
+
+static void write_way_out(FILE *out, const struct prospect *prospect)
+{
+    const struct shell_line cancel = advise_cancellation(prospect);
+    char line[SHELL_TEXT_MAX];
+    if (!prospect->has_time)
+        fputs("; otherwise the upgrade has to move to a later height", out);
+    else if (*shell_write_line(&cancel, line))
+        fprintf(out, "; or cancel the plan: `%s`", line);
+    else
+        fputs("; it is too late to cancel the plan", out);
+}
+
+const char *prospect_describe(const struct prospect *prospect, char text[PROSPECT_TEXT_MAX])
+{
+    enum outlook_answer answer = get_shown_answer(prospect);
+    text[0] = text[PROSPECT_TEXT_MAX - 1] = '\0';
+    FILE *out = fmemopen(text, PROSPECT_TEXT_MAX - 1, "w");
+    if (!out)
+        return text;
+    write_answer(out, prospect);
+    /* The last cause has to leave room for the way out. */
+    for (size_t i = 0; i < CAUSE_COUNT && ftell(out) < PROSPECT_TEXT_MAX / 2; i++)
+        if (answer != OUTLOOK_WILL_CONTINUE && is_cause_named(prospect, causes[i].part))
+            write_cause(out, prospect, &causes[i]);
+    if (answer == OUTLOOK_WILL_NOT)
+        write_way_out(out, prospect);
+    (void)fclose(out);
+    return text;
+}
+
+static json_t *list_validators_to_call(const struct prospect *prospect)
+{
+    json_t *list = json_array();
+    for (const struct cause *cause = causes; cause < causes + CAUSE_COUNT; cause++) {
+        const json_t *called = prospect->called[cause->part];
+        if (!is_cause_named(prospect, cause->part))
+            continue;
+        for (size_t i = 0; i < json_array_size(called); i++) {
+            json_t *who = json_copy(json_array_get(called, i));
+            json_set(who, "cause", json_string(cause->code));
+            json_set(who, "text", json_string(cause->label));
+            (void)json_array_append_new(list, who);
+        }
+    }
+    return list;
+}
+
+static json_t *build_outlook_json(const struct agent *agent, const json_t *upgrade)
+{
+    static const char *const codes[] = {[OUTLOOK_NOT_KNOWN] = "unknown",
+                                        [OUTLOOK_WILL_CONTINUE] = "continues",
+                                        [OUTLOOK_WILL_NOT] = "stops"};
+    char text[PROSPECT_TEXT_MAX];
+    struct prospect prospect = prospect_collect(agent, upgrade);
+    json_t *object = json_null();
+    if (prospect.name)
+        object = json_pack("{s:o, s:s, s:o, s:o}", "name", json_text(prospect.name), "answer",
+                           codes[get_shown_answer(&prospect)], "text",
+                           json_text(prospect_describe(&prospect, text)), "call",
+                           list_validators_to_call(&prospect));
+    prospect_free(&prospect);
+    return object;
+}
+
+void prospect_add_to_status(const struct agent *agent, json_t *status)
+{
+    json_set(status, "outlook", build_outlook_json(agent, json_object_get(status, "upgrade")));
+    json_set(status, "loss", loss_describe_coming(agent));
+    json_set(status, "lost", loss_list_past(agent));
+}

@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "node/base/argv.h"
+#include "node/base/json_value.h"
 #include "node/upgrade/internal.h"
+#include "node/upgrade/loss.h"
 
 #define REHEARSE_MS (INT64_C(13) * 3600 * 1000)
 #define LAST_MS 30000 /* before the halt: none is begun later */
@@ -17,7 +19,9 @@ static void start_child_command(struct halt *halt, struct errand **errand, char 
                                 int64_t timeout_ms, char last[ERRAND_LINE_MAX],
                                 void (*done)(void *owner, bool ok, const char *text))
 {
+    char variable[] = REHEARSAL_VARIABLE "=all", *environment[] = {variable, NULL};
     const struct errand_config config = {.argv = words,
+                                         .environment = environment,
                                          .timeout_ms = timeout_ms,
                                          .tied = true,
                                          .last = last,
@@ -30,6 +34,53 @@ static void start_child_command(struct halt *halt, struct errand **errand, char 
 }
 
 /* --- the rehearsal, once for each binary --- */
+
+/* Returns what a result holds for: the plan, and the binary with this digest. */
+static json_t *identify_rehearsal(const struct halt *halt, const uint8_t program[HASH_SIZE])
+{
+    return json_pack("[o, o]", json_hex(halt->core.memory.plan.id, HASH_SIZE),
+                     json_hex(program, HASH_SIZE));
+}
+
+const char *rehearse_get_failure(const struct halt *halt)
+{
+    const json_t *note = plan_notes_get(&halt->agent->upgrade->notes, "rehearsal");
+    const uint8_t *program = note ? ready_get_digest(halt->program->ready) : NULL;
+    json_t *identity = program ? identify_rehearsal(halt, program) : NULL;
+    bool is_same = json_equal(json_object_get(note, "of"), identity);
+    json_decref(identity);
+    return is_same ? in_text(note, "text") : "";
+}
+
+/* Notes a failure, so that it holds while a restarted agent rehearses again, or ends one. */
+static void note_rehearsal_result(struct halt *halt, bool ok)
+{
+    struct plan_notes *notes = &halt->agent->upgrade->notes;
+    const char *failure = strstr(halt->rehearsal.text, REHEARSAL_FAILED_TEXT);
+    if (ok)
+        plan_notes_put(notes, "rehearsal", NULL, NULL);
+    else if (failure)
+        plan_notes_put(notes, "rehearsal",
+                       json_pack("{s:o, s:o}", "of",
+                                 identify_rehearsal(halt, halt->rehearsal.program), "text",
+                                 json_text(failure)),
+                       NULL);
+    halt->agent->callbacks.announce(halt->agent);
+}
+
+static void interrupt_rehearsal(struct halt_rehearsal *rehearsal)
+{
+    if (rehearsal->errand && !rehearsal->interrupted)
+        errand_end(rehearsal->errand);
+    rehearsal->interrupted = rehearsal->errand != NULL;
+}
+
+void rehearse_forget(struct halt *halt)
+{
+    interrupt_rehearsal(&halt->rehearsal);
+    memset(halt->rehearsal.program, 0, HASH_SIZE);
+    halt->rehearsal.text[0] = '\0';
+}
 
 /* Stores and logs the result of the rehearsal, unless it was interrupted. */
 static void on_rehearsal_ended(void *owner, bool ok, const char *text)
@@ -44,6 +95,7 @@ static void on_rehearsal_ended(void *owner, bool ok, const char *text)
         snprintf(rehearsal->text, sizeof rehearsal->text, "the rehearsal %s", text);
     agent_say(halt->agent, ok ? LEVEL_INFO : LEVEL_UNUSUAL, "upgrade %.60s: %.280s",
               halt->kept.name, rehearsal->text);
+    note_rehearsal_result(halt, ok);
     agent_changed(halt->agent);
 }
 
@@ -59,6 +111,7 @@ static void start_rehearsal(struct halt *halt)
     argv_add(&words, "--process-name=%s", tree->name);
     argv_add(&words, "--name=%s", halt->kept.name);
     argv_add(&words, "--upgrade-mode=%s", halt->asks ? "ask" : "auto");
+    rehearsal->interrupted = false;
     rehearsal->awaits_go = halt->asks && fetch_is_from_plan(tree, halt->kept.name);
     start_child_command(halt, &rehearsal->errand, words.list, REHEARSE_MS, rehearsal->text,
                         on_rehearsal_ended);
@@ -72,12 +125,10 @@ void rehearse_if_due(struct halt *halt)
     const uint8_t *program = ready_get_digest(halt->program->ready);
     bool forks = m->plan.kind == LADDER_FORK || m->plan.kind == LADDER_FORK_ID;
     if (m->state != LADDER_READY) {
-        if (rehearsal->errand && !rehearsal->interrupted)
-            errand_end(rehearsal->errand);
-        rehearsal->interrupted = rehearsal->errand != NULL;
+        interrupt_rehearsal(rehearsal);
         return;
     }
-    if (rehearsal->errand || !forks || !program ||
+    if (rehearsal->errand || halt->agent->upgrade->loss.errand || !forks || !program ||
         (memcmp(program, rehearsal->program, HASH_SIZE) == 0 &&
          !(rehearsal->awaits_go && !halt->asks)) ||
         m->plan.time.ms - upgrade_now(halt->agent).ms < LAST_MS)

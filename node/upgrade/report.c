@@ -52,14 +52,13 @@ static json_t *build_rolling_json(const struct agent *agent)
     if (ready)
         state =
             asks ? "ready, and needs your confirmation: `stagger upgrade go`" : "turn requested";
-    const char *due = "is to be installed by";
+    const char *due = "is installed in this node's next turn, and takes effect at";
     if (*agent->node.missed) /* the time of a plan that the agent has never seen is not known */
         due = agent->upgrade->missed.proposal ? "halted the chain at" : "halted the chain before";
     turns_time((struct instant){rolling->time_s * 1000}, when);
     snprintf(text, sizeof text, "upgrade %.60s %s %s%s: %s%s", rolling->name, due, when,
-             *agent->node.missed ? ", and the others have continued without this node"
-                                 : ", one by one",
-             state, needs);
+             *agent->node.missed ? ", and the others have continued without this node" : "", state,
+             needs);
     enum ready_state binary = READY_NOTHING;
     if (services_are_pulling_images(agent->node.services))
         binary = READY_FETCHING;
@@ -125,15 +124,19 @@ static json_t *build_proposed_json(const struct agent *agent)
     if (!plan || !runtime_driver(agent->settings)->starts)
         return NULL;
     bool good = resource_find_binary(plan, agent->settings, &program, &fault);
+    bool asks = plan->vote_over && upgrade_mode(agent) == UPGRADE_ASK &&
+                !plan_leaves_node_unchanged(agent, plan) &&
+                !confirmed_has_proposal(&agent->upgrade->notes, plan);
     json_t *beside = upgrade_services_json(agent, plan);
     turns_time(chain_upgrade_time(plan), when);
-    snprintf(text, sizeof text, "upgrade %.60s is being voted on, for %s: %s%.400s", plan->name,
-             when, good ? "its binary will be downloaded from " : "",
+    snprintf(text, sizeof text, "upgrade %.60s %s, for %s: %s%.400s", plan->name,
+             plan->vote_over ? "has passed its vote" : "is being voted on", when,
+             good ? "its binary will be downloaded from " : "",
              good ? plan_info_redact_url(program.url).text : fault.text);
     return report_merge_json(
         report_build_common_json(plan->name, json_null(), READY_NOTHING, false, text),
-        json_pack("{s:s, s:s, s:o, s:o}", "kind", "proposed", "time", when, "needs",
-                  good ? json_null() : json_text(fault.text), "beside", beside));
+        json_pack("{s:s, s:b, s:s, s:o, s:o}", "kind", "proposed", "asks", asks, "time", when,
+                  "needs", good ? json_null() : json_text(fault.text), "beside", beside));
 }
 
 /* Describes as JSON the first of these that exists: an upgrade with a halt, a rolling one, a
@@ -176,7 +179,9 @@ static bool lacks_binary(const struct agent *agent)
     enum ready_state state = ready_get_state(upgrade->program.ready);
     if (upgrade->at_height.plan.height > 0)
         return at_height_lacks_version(agent);
-    return state == READY_ABSENT || state == READY_UNFIT;
+    return state == READY_ABSENT || state == READY_UNFIT ||
+           (halt_is_planned(&upgrade->halt) && !agent->follow.halted &&
+            *rehearse_get_failure(&upgrade->halt));
 }
 
 /* Adds a warning to the description of an upgrade that is still to come, if its version is the one that

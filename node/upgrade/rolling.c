@@ -308,7 +308,7 @@ bool rolling_is_ready(const struct agent *agent, const char **needs)
 static bool was_turn_cancelled(const struct agent *agent)
 {
     if (!agent->turn.started || !agent->runtime || agent->upgrade->rolling.stage != ROLLING_ASKED ||
-        !agent_is_idle(agent) || agent->upgrade->program.unneeded)
+        !agent_is_idle(agent) || agent->upgrade->program.unneeded || rolling_is_patched(agent))
         return false;
     const char *version = runtime_version(agent->runtime);
     if (*version && !runtime_traits(agent->runtime)->takes_image)
@@ -377,6 +377,7 @@ void rolling_prepare(struct agent *agent)
     if (!knows_chain_and_node(agent))
         return;
     follow_rolling_plan(agent);
+    rolling_follow_installation(agent);
     if (rolling_is_pending(agent) && !agent->upgrade->program.unneeded)
         space_check_poll(&agent->upgrade->room, agent->loop, agent->settings);
 }

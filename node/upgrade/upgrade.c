@@ -1,6 +1,7 @@
 /* Creates the upgrade's state, and passes each event and operator's command to the kind of
  * upgrade that the plan needs. */
 #include <assert.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,6 +10,7 @@
 #include "node/binary/unchanged.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
+#include "node/upgrade/loss.h"
 
 /* --- events --- */
 
@@ -41,6 +43,30 @@ static void prepare_next_binary(struct agent *agent)
         prepare_rolling_binary(agent);
 }
 
+/* Carries a confirmation from the time of the vote over to the plan, once that is followed here. */
+static void apply_early_confirmation(struct agent *agent)
+{
+    struct upgrade *upgrade = agent->upgrade;
+    const struct upgrade_rolling *rolling = &upgrade->rolling;
+    const struct query_plan *plan = &agent_facts(agent)->next;
+    struct fault fault;
+    uint8_t id[HASH_SIZE];
+    if (!plan->present || !confirmed_has_proposal(&upgrade->notes, plan))
+        return;
+    plan_compute_id(plan, id);
+    bool halts = plan_get_method(plan) == METHOD_HALT && halt_is_planned(&upgrade->halt) &&
+                 memcmp(id, upgrade->halt.core.memory.plan.id, HASH_SIZE) == 0;
+    bool rolls = rolling_is_pending(agent) &&
+                 plan_combine_fingerprint(rolling->name, rolling->time_s, rolling->content) ==
+                     plan_compute_fingerprint(plan);
+    /* After the plan's time, a confirmation would also start a node that is in maintenance. */
+    if (halts && agent_is_in_maintenance(agent) && agent_now().ms >= chain_upgrade_time(plan).ms)
+        return;
+    if ((halts || rolls) && confirmed_save_plan(agent, &fault) &&
+        (halts ? halt_confirm(&upgrade->halt, &fault) : rolling_confirm(agent, &fault)))
+        confirmed_save_proposal(&upgrade->notes, NULL, NULL);
+}
+
 void upgrade_poll(struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
@@ -56,6 +82,8 @@ void upgrade_poll(struct agent *agent)
         return;
     rolling_detect_missed_halt(agent);
     plan_requests_poll(agent);
+    prospect_refresh_records(agent);
+    loss_poll(agent);
     if (upgrade_mode(agent) == UPGRADE_OFF)
         return;
     if (upgrade->at_height.plan.height == 0)
@@ -63,6 +91,7 @@ void upgrade_poll(struct agent *agent)
     if (!missed_switch_precedes(agent, &agent_facts(agent)->next))
         halt_poll(&agent->upgrade->halt);
     rolling_prepare(agent);
+    apply_early_confirmation(agent);
     upgrade_services_poll(agent);
     rolling_request_if_due(agent);
 }
@@ -99,7 +128,42 @@ static bool confirm_upgrade(struct agent *agent, struct fault *fault)
               rolls ? upgrade->rolling.name : upgrade->halt.kept.name);
     if (!rolls)
         halt_on_gossip(&agent->upgrade->halt, false);
+    agent->callbacks.announce(agent);
     return true;
+}
+
+/* Returns the proposal that `go` confirms now, or NULL. A scheduled plan that needs it comes first. */
+static const struct query_plan *find_proposal_to_confirm(const struct agent *agent)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    bool is_needed = (rolling_is_pending(agent) && !rolling_is_allowed(agent)) ||
+                     (halt_is_active(halt) && halt->asks);
+    return is_needed || agent->follow.halted || agent->life.suspended
+               ? NULL
+               : confirmed_find_proposal(agent);
+}
+
+/* Adds to the answer of `go` what the upgrade can lose, and returns the answer. */
+static json_t *add_loss(const struct agent *agent, json_t *answer)
+{
+    json_set(answer, "loss", loss_describe_coming(agent));
+    return answer;
+}
+
+static json_t *confirm_proposal(struct agent *agent, const struct query_plan *plan)
+{
+    struct fault fault;
+    char text[FAULT_MAX];
+    if (!confirmed_save_proposal(&agent->upgrade->notes, plan, &fault))
+        return json_refusal(COMMAND_FAILED, "store", "%s", fault.text);
+    snprintf(text, sizeof text,
+             "upgrade %.60s is confirmed: this host installs it if proposal %" PRIu64
+             " takes effect",
+             plan->name, plan->proposal);
+    agent_say(agent, LEVEL_INFO, "%s", text);
+    json_t *answer = add_loss(agent, json_pack("{s:b, s:o}", "ok", 1, "text", json_text(text)));
+    json_set(answer, "asking", json_boolean(agent->upgrade->loss.is_asking));
+    return answer;
 }
 
 #define WAY_BACK "; `stagger tx submit-upgrade --back` proposes to return from one that is final"
@@ -120,6 +184,9 @@ static const char *explain_no_upgrade(const struct agent *agent)
         return "runtime.driver is none: this agent cannot change the node";
     if (!told)
         return "this agent is asking where the chain is: try again in a few seconds";
+    if (!agent_facts(agent)->next.present && agent_facts(agent)->ballot_count > 0)
+        return "an upgrade is still being voted on, as `stagger chain plan` shows: it can be "
+               "confirmed once it has passed, or is the only proposal with this validator's YES";
     if (asked && m->errand == ERRAND_REBOOT)
         return "its turn is requested already: `stagger status --watch` shows how it goes";
     return asked && m->failed
@@ -217,7 +284,7 @@ json_t *upgrade_refusal(const struct agent *agent, const char *word)
         return is_new_version_started(agent) ? NULL : report_refuse_turn(agent);
     if (strcmp(word, "cancel") == 0)
         return agreed_refuse_cancel(agent);
-    if (confirms_agreed_halt(agent, word))
+    if (confirms_agreed_halt(agent, word) || (go && find_proposal_to_confirm(agent)))
         return NULL;
     json_t *barred =
         turn || !halt_is_active(&agent->upgrade->halt) ? report_refuse_turn(agent) : NULL;
@@ -238,7 +305,13 @@ json_t *upgrade_command(struct agent *agent, const char *word)
         return agreed_cancel(agent);
     if (confirms_agreed_halt(agent, word))
         return agreed_confirm_halt(agent);
+    if (go && find_proposal_to_confirm(agent))
+        return confirm_proposal(agent, find_proposal_to_confirm(agent));
     json_t *refusal = upgrade_refusal(agent, word);
+    if (go && agent->upgrade->halt.on && strcmp(in_text(refusal, "code"), "no-upgrade") == 0) {
+        agent->queries.plan_asked_ms = 0; /* the operator might have voted a moment ago */
+        json_set(refusal, "asking", json_true());
+    }
     if (refusal)
         return refusal;
     if (go && !confirm_upgrade(agent, &fault))
@@ -253,7 +326,7 @@ json_t *upgrade_command(struct agent *agent, const char *word)
     if (*kept)
         json_set(answer, "text", json_sprintf("%s; %s", in_text(now, "text"), kept));
     json_decref(now);
-    return answer;
+    return go ? add_loss(agent, answer) : answer;
 }
 
 bool upgrade_is_idle(const struct agent *agent)
@@ -271,6 +344,9 @@ bool upgrade_is_idle(const struct agent *agent)
 
 void upgrade_restore_state(struct agent *agent)
 {
+    plan_notes_free(&agent->upgrade->notes);
+    agent->upgrade->notes = plan_notes_load(agent_dir(agent));
+    agent->upgrade->halt.policy.has_unexported_records = loss_find_at_stake(agent) != 0;
     halt_restore_from_journal(&agent->upgrade->halt);
     reopen_restore_state(&agent->upgrade->halt);
     if (agent->upgrade->timed && upgrade_mode(agent) != UPGRADE_OFF)
@@ -298,6 +374,8 @@ void upgrade_destroy(struct agent *agent)
     at_height_close(agent);
     agreed_close(agent);
     halt_close(&agent->upgrade->halt);
+    loss_close(&agent->upgrade->loss);
+    plan_notes_free(&agent->upgrade->notes);
     space_check_cancel(&agent->upgrade->room);
     ready_destroy(&agent->upgrade->program.ready);
     image_watch_destroy(&agent->upgrade->program.images);

@@ -106,6 +106,8 @@ static bool runs_current_plan(const struct agent *agent)
     const char *now = get_running_version(agent);
     return plan_get_method(current) != METHOD_ROLLING || strcmp(now, current->name) == 0 ||
            plan_leaves_node_unchanged(agent, current) ||
+           (strcmp(agent->upgrade->rolling.name, current->name) == 0 &&
+            rolling_is_patched(agent)) ||
            (*now && strcmp(now, find_plan_version(agent, current)) == 0);
 }
 

@@ -48,6 +48,7 @@ void voters_note_genesis(struct halt *halt, uint32_t attempt, const uint8_t gene
     memcpy(halt->built.words.genesis, genesis, HASH_SIZE);
     memcpy(halt->built.state, known.state, HASH_SIZE);
     memcpy(halt->fix, known.fix, sizeof halt->fix);
+    memcpy(halt->fixed, known.fixed, HASH_SIZE);
     voters_read_gossip(halt);
 }
 

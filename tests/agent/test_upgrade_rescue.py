@@ -87,6 +87,15 @@ class Rescue(alone.Upgraded):
         self.assertEqual(status, 0, said)
         return said
 
+    def connect_agents(self) -> None:
+        for number, agent in enumerate(self.agents):
+            address = f"tcp://127.0.0.1:{GOSSIP_PORT + number}"
+            agent.dir.mkdir(mode=0o700)
+            agent.write(gossip__off=None, gossip__listen=address, gossip__advertise=address)
+        seed = self.agent.command("gossip-key")[1].split()[0]
+        for agent in self.agents[1:]:
+            agent.write(gossip__seeds=seed)
+
     def read_genesis(self, agent: Agent) -> str:
         return (self.find_home(agent) / "config/genesis.json").read_text()
 
@@ -160,15 +169,6 @@ class Signed(Rescue):
 class Fixed(Rescue):
     count = 4
 
-    def connect_agents(self) -> None:
-        for number, agent in enumerate(self.agents):
-            address = f"tcp://127.0.0.1:{GOSSIP_PORT + number}"
-            agent.dir.mkdir(mode=0o700)
-            agent.write(gossip__off=None, gossip__listen=address, gossip__advertise=address)
-        seed = self.agent.command("gossip-key")[1].split()[0]
-        for agent in self.agents[1:]:
-            agent.write(gossip__seeds=seed)
-
     def test_hosts_get_the_fix_at_different_times(self) -> None:
         """One host has it before it builds the genesis, and one only when the chain makes blocks."""
         first, second, late, early = self.agents
@@ -189,7 +189,9 @@ class Fixed(Rescue):
         second.start()
         self.wait_on("alone-2", 3)
         now = first.status()["upgrade"]
-        self.assertEqual((now["genesis"], now["attempt"]), (before["genesis"], 0))
+        self.assertEqual((now["agreed_genesis"], now["attempt"]), (before["genesis"], 0))
+        digest = hashlib.sha256(self.read_genesis(first).encode()).hexdigest().upper()
+        self.assertIn(digest, first.command("upgrade", "status")[1])
         self.assertNotEqual(now["sha256"], before["sha256"])
         self.assertEqual(self.read_genesis(late), agreed)
         self.retry_with_fix(late)

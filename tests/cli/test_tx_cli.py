@@ -211,7 +211,9 @@ class Offline(Case):
         base = (f"tx submit-upgrade {OFFLINE} --fee 100ukex --dry-run --name up1 --old-chain-id localnet-1 "
                 "--new-chain-id localnet-1 --instate --upgrade-time ")
         good = "--resource sekai,https://x/y,v1," + "ab" * 32
-        self.assertEqual(self.succeeds(base + f"4000000000 {good}").notes, [])
+        self.assertEqual(self.succeeds(base + f"4000000000 {good} --skip-handler").notes, [])
+        (note,) = self.succeeds(base + f"4000000000 {good}").notes
+        self.assertIn("it is not known what a return to the old version would lose", note)
         self.assertIn("old_chain_id is localnet-0, but this chain is localnet-1",
                       self.succeeds(base.replace("old-chain-id localnet-1", "old-chain-id localnet-0") + f"4000000000 {good}").err)
         self.assertIn("has passed", self.succeeds(base + f"1700000000 {good}").err)

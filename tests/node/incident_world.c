@@ -212,7 +212,7 @@ STAND_IN(bool, readiness_read_statement, const struct agent *agent, const uint8_
          const uint8_t *plan, struct statement *statement)
 {
     (void)agent, (void)address, (void)plan;
-    *statement = (struct statement){.words.word = ROLL_SILENT};
+    *statement = (struct statement){.missing = STATEMENT_CONFIRMED};
     return true;
 }
 

@@ -87,13 +87,32 @@ def wants_a_boot(world: World) -> None:
     propose_upgrade(world, GOOD, "--instate", "--skip-handler", "--reboot-required", ahead_s=900)
 
 
-@scene("check_network_readiness", "voting power is ready for upgrade", limit_s=150)
+@scene("report_outlook", says="the network will not continue after upgrade", limit_s=150)
 def few_ready(world: World) -> Acts:
     """The other operators have not confirmed the upgrade."""
     world.devnet("kira", 4, *VOTES)
     start_all_agents(world, upgrade__mode="ask")
     propose_upgrade(world, GOOD, "--instate", ahead_s=120)
     return {"which operators to call": lambda: [world.run(number, "stagger upgrade go") for number in (1, 2, 3)]}
+
+
+@scene("check_passed_proposal", says="has passed its vote, and needs", limit_s=150)
+def passed_unconfirmed(world: World) -> None:
+    """The vote is over, and the plan takes effect much later."""
+    world.devnet("kira", 1, *QUICK, "--proposal-time", "6s", "--enactment-time", "10m")
+    world.ready(0, world.in_its_hands(0, GOOD))
+    propose_upgrade(world, GOOD, "--instate", ahead_s=900)
+
+
+def add_unexported_records(world: World) -> None:
+    (world.net.dir / "chain/unexported.json").write_text('{"layer2": ["dapp_infoexchange"]}')
+
+
+@scene("concerns_check_loss", says="can lose state", informs=True, limit_s=150)
+def fork_loses_dapp(world: World) -> None:
+    start_single_validator(world, GOOD)
+    add_unexported_records(world)
+    propose_upgrade(world, GOOD, "--new-chain-id", "next-1", ahead_s=900)
 
 
 # --- the halt ---
@@ -287,6 +306,22 @@ def export_fails(world: World) -> Acts:
     program.write_text(good.replace("\nexec ", '\n[ "$1" = export ] && { echo "out of memory" >&2; exit 1; }\nexec ', 1))
     propose_upgrade(world, GOOD, "--new-chain-id", "next-1")
     return {"out of memory": lambda: program.write_text(good)}
+
+
+@scene("concerns_check_held_return", says="a return would lose state", limit_s=200)
+def switch_awaits_fix(world: World) -> Acts:
+    """The new version exits, and a return would lose a dApp."""
+    start_single_validator(world, GOOD)
+    add_unexported_records(world)
+    program = world.program_of(0, GOOD)
+    good = program.read_text()
+    program.write_text(good.replace("\nexec ", '\n[ "$1" = start ] && exit 2\nexec ', 1))
+    propose_upgrade(world, GOOD, "--instate")
+
+    def retry_with_fix() -> None:
+        program.write_text(good)
+        world.run(0, "stagger upgrade retry")
+    return {"provide a fixed binary": retry_with_fix}
 
 
 @scene("report_upgrade_trial", says="can be rolled back until block", informs=True, limit_s=150)

@@ -1,0 +1,44 @@
+/* Follows what an upgrade would lose, because sekaid does not export it (chain/unexported.h), and
+ * what one has lost (coord/UPGRADE.md, "What an export loses").
+ *
+ *     the node's stores --> "records" --+--> at stake --> a warning; the ladder waits for a fix
+ *     an export ----------> "export" ---+        +------> "lost", once a genesis is final
+ *
+ * Those three are notes (notes.h), since no node can be asked during an attempt. */
+#ifndef STAGGER_NODE_UPGRADE_LOSS_H
+#define STAGGER_NODE_UPGRADE_LOSS_H
+
+#include "node/chain/unexported.h"
+#include "node/upgrade/notes.h"
+
+/* The agent sets this for `stagger upgrade rehearse`, which then asks no node. With the value
+ * "export", it only exports, and prints the modules whose records the export has. */
+#define REHEARSAL_VARIABLE "REHEARSAL_FOR_AGENT"
+/* The same command begins its error so if the new version is to blame. */
+#define REHEARSAL_FAILED_TEXT "the rehearsal has failed: "
+
+struct agent;
+
+/* Returns the modules that a node which reports this version was seen to export. */
+uint32_t loss_read_exported(const struct plan_notes *notes, const char *version);
+
+/* Returns the modules whose records the coming or present upgrade can lose. */
+uint32_t loss_find_at_stake(const struct agent *agent);
+
+/* Returns the key `loss` of the status: unexported_describe(), with the upgrade's name. */
+json_t *loss_describe_coming(const struct agent *agent);
+
+/* Returns whether an export is about to show if this version keeps those records after all. */
+bool loss_awaits_export(const struct agent *agent);
+
+/* Returns the key `lost` of the status: the losses whose data of the halt are still there. */
+json_t *loss_list_past(const struct agent *agent);
+
+/* Returns a sentence on what the upgrade that has just become final has lost, or "". */
+const char *loss_describe_present(const struct agent *agent);
+
+/* Returns whether the new version keeps exiting, and only the loss keeps this agent from giving it
+ * up. */
+bool loss_is_return_held(const struct agent *agent);
+
+#endif

@@ -1,0 +1,32 @@
+/* Keeps what the agent has found out about KIRA's plans, and cannot ask for again after a restart.
+ * It is one JSON object in the agent's folder, and each note says which plan or binary it is about.
+ *
+ *     confirmed   a proposal that the operator has confirmed during its vote   confirmed.c
+ *     rehearsal   a rehearsal that has failed                                  rehearse.c
+ *     installed   a rolling plan whose version was installed                   rolling_installed.c
+ *     records, export, lost   what an export loses, and has lost               loss.c */
+#ifndef STAGGER_NODE_UPGRADE_NOTES_H
+#define STAGGER_NODE_UPGRADE_NOTES_H
+
+#include <jansson.h>
+
+#include "proto/base/fault.h"
+
+/* All zero: there are none. */
+struct plan_notes {
+    const char *dir; /* borrowed */
+    json_t *all;
+};
+
+/* A file that is missing or damaged counts as empty. */
+struct plan_notes plan_notes_load(const char *dir);
+void plan_notes_free(struct plan_notes *notes);
+
+/* Returns the note, or NULL. It is valid until that key is put again. */
+const json_t *plan_notes_get(const struct plan_notes *notes, const char *key);
+
+/* Replaces the note, or removes it if `note` is NULL, and takes ownership of it. If that cannot be
+ * saved, it fails, and the note holds until the agent exits. `fault` can be NULL. */
+bool plan_notes_put(struct plan_notes *notes, const char *key, json_t *note, struct fault *fault);
+
+#endif

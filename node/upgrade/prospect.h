@@ -1,0 +1,44 @@
+/* Collects the facts for the answer before a halt (coord/outlook.h), and puts it into words: will
+ * the network continue, why, and whom to call. Every output shows this one result. */
+#ifndef STAGGER_NODE_UPGRADE_PROSPECT_H
+#define STAGGER_NODE_UPGRADE_PROSPECT_H
+
+#include <jansson.h>
+
+#include "coord/outlook.h"
+#include "node/base/shell.h"
+
+#define PROSPECT_TEXT_MAX 1100
+
+struct agent;
+
+struct prospect {
+    const char *name; /* of the upgrade; NULL: there is nothing to answer */
+    struct outlook_tally tally;
+    struct outlook outlook;
+    struct outlook_timing timing; /* `left_ms` is set only if `has_time` */
+    bool has_time;                /* the plan has a time, and validators vote on it */
+    bool is_scheduled;
+    uint64_t cancellation;              /* an open proposal that would cancel the plan, or 0 */
+    enum outlook_part own;              /* of this validator */
+    json_t *called[OUTLOOK_PART_COUNT]; /* the first validators of each part, or NULL */
+};
+
+/* Collects the facts, and decides. `upgrade` is the result of upgrade_json(), and is borrowed until
+ * prospect_free(). */
+struct prospect prospect_collect(const struct agent *agent, const json_t *upgrade);
+void prospect_free(struct prospect *prospect);
+
+/* Returns whether KIRA's plan is due. The answer has then neither ended nor changed. */
+bool prospect_is_overtaken(const struct agent *agent);
+
+/* --- prospect_report.c --- */
+
+/* Writes the answer, its causes with names, and the commands that help. Returns `text`. */
+const char *prospect_describe(const struct prospect *prospect, char text[PROSPECT_TEXT_MAX]);
+/* Returns the command that this host's operator types first. */
+struct shell_line prospect_advise(const struct prospect *prospect);
+/* Adds the keys outlook, loss and lost to a status or a page's state, which has the key upgrade. */
+void prospect_add_to_status(const struct agent *agent, json_t *status);
+
+#endif

@@ -1,0 +1,205 @@
+"""Tests what agents say before KIRA's halt: whether the network will get through, and what an
+export would lose.
+
+    pytest tests/agent/test_upgrade_outlook.py
+"""
+from __future__ import annotations
+
+import itertools
+import json
+import shlex
+import shutil
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+from tests.agent import test_upgrade_rescue as rescue
+from tests.agent import test_upgrade_single_validator as alone
+from tests.agent.test_upgrade_single_validator import BAD, GOOD, OLD
+from tests.support.agent_case import Agent
+from tests.support.net import Devnet, poll
+
+VOTE_S = 20
+ENROLMENT_S = 300
+RECORDS = {"layer2": ["dapp_infoexchange"], "custody": ["custody_record_prefix_anna"],
+           "feeprocessing": ["execution_status"]}
+BOTH = r"dApps and their bonds \(layer2\), the custody of accounts \(custody\)[,;] [^(]*"
+
+pytestmark = alone.pytestmark
+setUpModule = alone.setUpModule
+
+
+class Network(rescue.Rescue):
+    def setUp(self) -> None:
+        self.net = self.enterContext(Devnet(
+            "kira", self.count, "--block-time", "1s", "--proposal-time", f"{VOTE_S}s",
+            "--enactment-time", "1s", "--external-nodes", "--chain-id", "alone-1"))
+        self.agents = [self.agent_of(number) for number in range(self.count)]
+        self.agent, self.home = self.agents[0], self.net.dir / "node/0"
+        self.proposals, self.messages = itertools.count(1), self.agent.place / "sent"
+        self.messages.touch()
+        line = "$STAGGER_NEWS_KIND $STAGGER_NEWS_LEVEL $STAGGER_NEWS_TEXT"
+        self.agent.write(notify__command=f"sh -c 'echo \"{line}\" >>{self.messages}'")
+        if self.count > 1:
+            self.connect_agents()
+
+    def start_agents(self, mode: str = "auto") -> None:
+        for agent in self.agents:
+            agent.write(upgrade__mode=mode)
+            agent.start()
+        for agent in self.agents:
+            agent.runs()
+
+    def type(self, agent: Agent, line: str) -> str:
+        status, said = agent.command(*shlex.split(line.removeprefix("stagger ")))
+        self.assertEqual(status, 0, said)
+        return str(said)
+
+    def wait_for(self, find: Callable[[Any], Any], agent: Agent | None = None) -> Any:
+        """Returns the first thing that `find` finds in the agent's status."""
+        asked = agent or self.agent
+        try:
+            return poll(lambda: find(asked.status()), "the status", ENROLMENT_S + 60, 2)
+        except AssertionError:
+            raise AssertionError(asked.command("status")[1] + asked.tail()) from None
+
+    def wait_for_outlook(self, answer: str, *causes: str) -> None:
+        self.wait_for(lambda status: (outlook := status["outlook"]) and outlook["answer"] == answer
+                      and tuple(who["cause"] for who in outlook["call"]) == causes)
+
+    def wait_for_concern(self, words: str, agent: Agent | None = None) -> Any:
+        return self.wait_for(
+            lambda status: [one for one in status["concerns"] if words in one["text"]], agent)[0]
+
+    def list_levels(self, words: str) -> list[str]:
+        """Returns the levels of the messages with these words, without those of an end."""
+        lines = [line for line in self.messages.read_text().splitlines() if words in line]
+        return [line.split()[1] for line in lines if line.split()[1] != "info"]
+
+
+class Outlook(Network):
+    count = 4
+
+    def test_confirmations_warn_once_and_page_once(self) -> None:
+        self.start_agents("ask")
+        self.schedule("--name", GOOD, "--instate", ahead_s=150)
+        self.assertIn("if proposal 1 takes effect", self.type(self.agent, "upgrade go"))
+        self.wait_for_outlook("stops", *["unconfirmed"] * 3)
+        self.assertEqual(self.agent.status()["upgrade"]["power"]["ready"], 1)
+        self.assertIn("validator-2: not confirmed", self.type(self.agent, "upgrade status"))
+        self.wait_for(lambda _: self.list_levels("few-ready"))
+        self.type(self.agents[1], "upgrade go")
+        self.wait_for(lambda _: "critical" in self.list_levels("few-ready"))
+        self.assertGreater(self.agent.status()["upgrade"]["left_ms"], (VOTE_S + 1) * 1000)
+        self.type(self.agents[2], "upgrade go")
+        self.wait_for_outlook("continues", "unconfirmed")
+        self.assertIn("the network will continue", self.type(self.agent, "status"))
+        self.wait_for_state(self.agent, "ENROLLED")
+        self.assertEqual(self.list_levels("few-ready"), ["warning", "critical"])
+
+    def test_a_paused_validator_without_a_yes_stops_even_a_rolling_plan(self) -> None:
+        self.start_agents("off")
+        gone = self.agents.pop()
+        gone.stop()
+        self.tx(gone, "pause", "--force")
+        self.schedule("--name", GOOD, "--instate", "--skip-handler", ahead_s=900)
+        for agent in self.agents:
+            concern = self.wait_for_concern("without a YES vote: validator-3", agent)
+        self.type(self.agent, concern["remedy"] + " --wait")
+        for agent in self.agents:
+            self.tx(agent, "vote", "--proposal", "2", "--option", "yes")
+        self.wait_for(lambda status: not status["outlook"] and not status["plan"])
+
+    def test_a_patch_keeps_a_rolling_plan_done(self) -> None:
+        def wait_for_turn(version: str) -> None:
+            self.wait_for(lambda status: status["errand"] == "none" and status["signing"] and
+                          (self.home / "cosmovisor/current").resolve().name == version)
+        self.start_agents("ask")
+        self.schedule("--name", GOOD, "--instate", "--skip-handler", ahead_s=900)
+        self.type(self.agent, "upgrade go")
+        wait_for_turn(GOOD)
+        patch = self.write_binary(self.agent, rescue.FIX)
+        self.type(self.agent, f"reboot --to patch --file {patch}")
+        wait_for_turn("patch")
+        self.agent.stop()
+        self.agent.start()
+        self.assertIn("it was installed here", self.agent.runs()["upgrade"]["text"])
+
+
+class Rehearsal(Network):
+    def test_only_the_new_version_can_fail_it(self) -> None:
+        self.start_agents()
+        self.assertIn("a switch cannot lead back", self.type(
+            self.agent, "tx submit-upgrade --name v0.4.9 --instate --upgrade-time 4000000000 "
+            "--dry-run"))
+        self.schedule("--name", BAD, "--new-chain-id", "alone-2", ahead_s=900)
+        self.wait_for_outlook("stops", "rehearsal")
+        self.assertIn("upgrade prepare", self.wait_for_concern("rehearsal has failed")["remedy"])
+        (self.home / "data-rehearsal").touch()  # so that no further rehearsal can run
+        self.prepare(self.agent, BAD, GOOD)
+        self.wait_for(lambda status: "already running" in str(status["upgrade"]["rehearsal"]))
+        self.wait_for_outlook("continues")
+
+
+class Loss(Network):
+    def setUp(self) -> None:
+        super().setUp()
+        (self.net.dir / "chain/unexported.json").write_text(json.dumps(RECORDS))
+
+    def switch_to_exiting_version(self) -> Any:
+        """Returns the concern that offers a fix."""
+        self.start_agents("ask")
+        self.prepare(self.agent, GOOD, f"{GOOD}-no-start")
+        words = f"--name {GOOD} --instate --max-enrolment-duration {ENROLMENT_S}"
+        self.assertRegex(self.type(
+            self.agent, f"tx submit-upgrade {words} --upgrade-time 4000000000 --dry-run"), BOTH)
+        self.schedule(*words.split(), ahead_s=70)
+        for line in ("chain plan", "upgrade go", "upgrade status"):
+            self.assertRegex(self.type(self.agent, line), BOTH)
+        return self.wait_for_concern("a return would lose state")
+
+    def test_a_fixed_binary_saves_the_records(self) -> None:
+        concern = self.switch_to_exiting_version()
+        self.assertEqual(concern["level"], "critical")
+        self.agent.says("4 times in a row")
+        self.retry_with_fix(self.agent)
+        self.assertEqual(self.wait_for_verdict(1), ("switch", "pass", rescue.FIX))
+        self.assertEqual(self.agent.status()["lost"], [])
+
+    def test_a_return_waits_and_keeps_the_data(self) -> None:
+        self.switch_to_exiting_version()
+        began = time.monotonic()
+        self.agent.kill()
+        self.agent.start()
+        self.wait_for(lambda status: (status["upgrade"] or {}).get("attempt") == 1)
+        self.assertAlmostEqual(time.monotonic() - began, ENROLMENT_S - 10, delta=20)
+        self.assertEqual(self.wait_for_verdict(1), ("switch", "fail", OLD))
+        self.assertEqual(self.list_levels("lose state"), ["warning", "critical"])
+        self.assertEqual(self.list_levels("You need to do nothing"), [])
+
+        self.prepare(self.agent, "v0.4.16", "v0.4.16")
+        self.schedule("--name", "v0.4.16", "--new-chain-id", "alone-2", ahead_s=70)
+        self.assertNotIn("lose", self.type(self.agent, "upgrade go"))
+        self.assertEqual(self.wait_for_verdict(2), ("fork", "pass", "v0.4.16"))
+        (lost,) = self.agent.status()["lost"]
+        self.assertNotEqual(Path(lost["data"]).parent.name, "data-upgrade")
+        for line in ("status", "upgrade history"):
+            self.assertRegex(self.type(self.agent, line), BOTH + lost["data"])
+        shutil.rmtree(lost["data"])
+        self.wait_for(lambda status: not status["lost"])
+
+    def test_what_the_version_exports_is_not_named(self) -> None:
+        program = self.home / "cosmovisor/genesis/bin/node"
+        head, _, command = program.read_text().strip().partition("\nexec ")
+        edit = 's/"dapps":\\[\\]/"dapps":[{"name":"exchange"}]/'
+        program.write_text(f"{head}\n[ \"$1\" = export ] && {{ {command} | sed '{edit}'; exit; }}\n"
+                           f"exec {command}\n")
+        self.start_agents()
+        self.schedule("--name", GOOD, "--new-chain-id", "alone-2", ahead_s=900)
+        texts = [self.wait_for_concern("can lose state")["text"]]
+        self.wait_for(lambda status: "makes blocks" in str(status["upgrade"].get("rehearsal")))
+        texts += [self.type(self.agent, "chain plan"),
+                  self.agent.command("upgrade", "rehearse", "--name", GOOD)[1]]
+        for text in texts:
+            self.assertIn("would lose the custody of accounts (custody), which", text)
