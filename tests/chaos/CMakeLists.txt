@@ -19,10 +19,11 @@ stagger_script(chaos_few run 600 PROPERTIES COST 60)
 stagger_script(chaos_twice run 600 PROPERTIES COST 20)
 stagger_script(chaos_quiet run 600)
 
-foreach(name IN ITEMS network mended mended_networks mishaps signer dry_runs kills as_released updates)
+foreach(name IN ITEMS network mended mended_networks mishaps signer troubles dry_runs kills as_released updates)
     stagger_script(chaos_${name} long 1800 PROPERTIES ${stories})
 endforeach()
 
 stagger_script(chaos_calm sweep 1800)
 stagger_script(chaos_released sweep 1800)
 stagger_script(chaos_old_faults sweep 1800)
+stagger_script(chaos_old_troubles sweep 1800)

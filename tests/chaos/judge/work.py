@@ -3,6 +3,7 @@ import re
 
 from ..history import FOREVER, Actor, Block, History, Run, Status
 from ..network import BLOCK_S
+from .eras import SCRIPTED_DRIVERS
 from .excuses import excuse
 from .facts import SILENCE_S, Violation, Violations, has_level, list_lasting_faults
 
@@ -90,8 +91,9 @@ def check_stopped_is_seen(history: History) -> Violations:
 # --- checked-before-stop ---
 
 def check_checked_before_stop(history: History) -> Violations:
-    """Only a restart and a patch have to wait for settings that the node can read."""
-    for run in history.runs:
+    """Only a restart and a patch have to wait for settings that the node can read. Where the
+    operator's script runs between stop and start, it might repair them, and a warning is enough."""
+    for run in history.runs if history.driver not in SCRIPTED_DRIVERS else []:
         at = run.asked_to_stop_at
         if not any(run.at < typo.since < at < typo.until for typo in history.typos):
             continue
