@@ -185,23 +185,24 @@ enum life_event life_judge_success(const struct life *life, const struct life_si
     return step == STEP_REINIT && life_keeps_previous(life) ? LIFE_IS_INSTALLED : LIFE_NO_EVENT;
 }
 
-/* Returns whether a person has replaced the version on trial: by its content, or in a maintenance
- * by its name. At an upgrade's height that ends no trial, since the trial bars a rollback. */
+/* Returns whether a person has replaced the version on trial in a maintenance, by its name.
+ * At an upgrade's height that ends no trial, since the trial bars a rollback. */
 static bool is_trial_taken_over(const struct life *life, const struct life_sight *sight)
 {
     bool has_changed =
         *life->version && *life->seen.name && strcmp(life->seen.name, sight->installed) != 0;
     if (life->stage != LIFE_ON_TRIAL || sight->has_reached_upgrade)
         return false;
-    return sight->is_content_replaced ||
-           (sight->is_in_maintenance && has_changed && was_replaced_by_hand(life, sight));
+    return sight->is_in_maintenance && has_changed && was_replaced_by_hand(life, sight);
 }
 
-/* Returns whether a version is on trial that the driver cannot name, so that only its content
- * shows a change by hand. */
+/* Returns whether a version is on trial whose content shows a change by hand. A return to the
+ * previous one by its name is no such change. */
 static bool is_trial_known_by_content(const struct life *life, const struct life_sight *sight)
 {
-    return life->stage == LIFE_ON_TRIAL && *life->version && !*sight->installed;
+    bool is_previous =
+        *sight->installed && sight->is_previous_installed && !sight->is_version_installed;
+    return life->stage == LIFE_ON_TRIAL && *life->version && !is_previous;
 }
 
 /* The previous version can still run right after an installation. A turn or a rollback that is in
@@ -210,7 +211,8 @@ static enum life_event judge_content_on_trial(const struct life *life,
                                               const struct life_sight *sight)
 {
     if (!is_trial_known_by_content(life, sight) || !life->has_started || sight->content == 0 ||
-        sight->content == life->seen.content || sight->has_reached_upgrade || !sight->runs)
+        sight->content == life->seen.content || sight->has_reached_upgrade ||
+        (!sight->runs && !*sight->installed))
         return LIFE_NO_EVENT;
     if (life->seen.content == 0)
         return sight->content == life->replaced_content ? LIFE_NO_EVENT : LIFE_IS_SEEN;
@@ -317,7 +319,7 @@ static void note_seen(struct life *life, const struct life_sight *sight)
 /* Makes the version that was seen last the previous one. No backup was made of its data. */
 static void keep_own_version(struct life *life, const struct life_sight *sight)
 {
-    if (is_trial_known_by_content(life, sight))
+    if (is_trial_known_by_content(life, sight) && !*sight->installed)
         snprintf(life->seen.name, sizeof life->seen.name, "%s", life->version);
     const struct life_sight before = {.installed = sight->installed,
                                       .previous = life->seen.name,
@@ -402,7 +404,8 @@ static void note_installed(struct life *life, const struct life_sight *sight)
 static void note_start(struct life *life, const struct life_sight *sight)
 {
     life->has_started = true;
-    if (life->stage == LIFE_ON_TRIAL && *life->version && *sight->installed)
+    if (life->stage == LIFE_ON_TRIAL && *life->version && *sight->installed &&
+        life->seen.content == 0)
         note_seen(life, sight);
 }
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "node/backup/facts.h"
+#include "node/backup/recorded.h"
 #include "node/backup/version_copy.h"
 #include "node/binary/fingerprint.h"
 #include "node/guard/evidence.h"
@@ -100,9 +101,11 @@ void guard_look_at_version(struct agent *agent)
     bool is_trial_paused = guard_is_on_trial(agent) && agent_is_in_maintenance(agent);
     if (!agent->runtime || is_changing || agent_is_in_upgrade(agent))
         return;
-    bool is_trial_unnamed = guard_is_on_trial(agent) && !*runtime_installed(agent->runtime) &&
+    bool shows_content =
+        !*runtime_installed(agent->runtime) || runtime_traits(agent->runtime)->is_parent;
+    bool is_trial_watched = guard_is_on_trial(agent) && shows_content &&
                             agent->node.step == STEP_NONE && agent->core.memory.step == STEP_NONE;
-    if (agent->owner.life.stage != LIFE_PROVEN && !is_trial_paused && !is_trial_unnamed)
+    if (agent->owner.life.stage != LIFE_PROVEN && !is_trial_paused && !is_trial_watched)
         return;
     uint64_t content = is_trial_paused ? 0 : fingerprint_started_version(agent);
     if (!is_trial_paused && (content == 0 || content == agent->owner.life.seen.content))
@@ -153,7 +156,7 @@ bool guard_read_backup(const struct agent *agent, const char *name, struct backu
 {
     struct backup backup;
     char path[PATH_MAX];
-    if (!*name || !backup_open(&backup, agent->settings, NULL) ||
+    if (!*name || !backup_open_recorded(&backup, agent->settings, agent_dir(agent), name, NULL) ||
         !backup_find(&backup, name, path, NULL))
         return false;
     *node = backup_facts_read(path);

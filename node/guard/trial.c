@@ -230,7 +230,9 @@ void guard_poll_trial(struct agent *agent)
     guard_poll_execution(agent);
     if (agent->turn.started)
         update_trial_from_turn(agent);
-    if (zclock_mono() - trial->seen_ms >= LOOK_MS) {
+    /* The exits of a binary that was copied in by hand must not count against the patch. */
+    bool is_urgent = guard_is_on_trial(agent) && runtime_traits(agent->runtime)->is_parent;
+    if (is_urgent || zclock_mono() - trial->seen_ms >= LOOK_MS) {
         trial->seen_ms = zclock_mono();
         guard_look_at_version(agent);
     }
@@ -375,7 +377,11 @@ static void add_trial_state(struct agent *agent, struct coord_node *node)
 {
     struct guard_trial *trial = &agent->guard.trial;
     agent->node.facts.is_migrating = false;
-    node->final = agent->owner.life.stage == LIFE_FINAL;
+    const struct life *life = &agent->owner.life;
+    /* The core's trial can outlast one that a person's own version has ended. */
+    node->final =
+        life->stage == LIFE_FINAL || (life->stage == LIFE_PROVEN && agent->core.memory.trial &&
+                                      life_runs_own_version(life, agent->owner.requests.era));
     if (!agent->runtime || !guard_is_on_trial(agent))
         return;
     node->final = guard_has_reached_upgrade(agent) || agent->owner.life.has_switched;

@@ -81,12 +81,18 @@ class IdleChain(Case):
     def install_early_binary(self, agent: Agent) -> None:
         self.place_version("upgrades/early", NEW)
         self.schedule_upgrade(5000)
-        status, said = agent.command("reboot", "--to", "early", "--wait")
+        agent.command("reboot", "--to", "early")
+        agent.says("the node is in sync; returning to the set")
+        if not agent.settings["chain.others"]:  # a node takes no transaction before its first block
+            other = Account(self.net, 1)
+            other.run(trustee(other, "Propose", Account(self.net, 3)), node=1)
+        agent.says("has failed its trial", "BINARY UPDATED BEFORE TRIGGER")
+        self.assertNotIn("done, in the set again", agent.log())
+        status, said = agent.command("wait")
         self.assertIn("the work failed", said)
         self.assertNotEqual(status, 0)
-        agent.says("has failed its trial", "BINARY UPDATED BEFORE TRIGGER")
         self.assertEqual(agent.status()["runtime"]["installed"], "genesis")
-        self.assertEqual(self.net.height(0), self.net.height(1))
+        self.net.wait_height(self.net.height(1))
 
     def test_a_patch_that_sticks_is_undone(self) -> None:
         self.install_early_binary(self.start_agent())
@@ -108,7 +114,7 @@ class IdleChain(Case):
         agent.until(lambda status: status["upgrade"], "it knows the plan")
         proposer = Account(self.net, 1)
         proposer.run(trustee(proposer, "Propose", Account(self.net, 3)))
-        poll(lambda: self.net.height(1) >= height, "the height has come", 700, 1)
+        self.net.wait_height(height, 1)
         self.stop_others()
         self.start_others(program)
         agent.says(f"upgrade {PLAN} has succeeded")
@@ -175,6 +181,18 @@ class BusyChain(Case):
         self.net.node("kill", 0)
         agent.says("the node has exited after its restart (1 of")
         self.assertNotIn("new version", agent.log())
+
+    def test_a_binary_by_hand_is_not_taken_for_the_patch(self) -> None:
+        agent = self.start_agent({"runtime.signs_on": "yes"})
+        self.assertEqual(agent.command("reboot", "--to", "v2", "--wait")[0], 0)
+        self.place_version("own", "1.5.3").replace(self.program)
+        self.net.node("kill", 0)
+        agent.says("a version that the agent has not installed, and that stays")
+        for _ in range(3):
+            self.net.wait_height(self.net.height(1) + 2)
+            self.net.node("kill", 0)
+        self.net.wait_height(self.net.height(1) + 5)
+        self.assertEqual(agent.status()["runtime"]["installed"], "v2")
 
     def test_a_rollback_finds_its_backup_in_the_earlier_folder(self) -> None:
         agent = self.start_agent({"runtime.signs_on": "yes"})

@@ -25,7 +25,8 @@ bool is_detour_possible(const struct host *host, enum event event)
         [PERSON_RESTORES] = is_at_work && is_returning && host->previous,
         [PERSON_REPLACES_FAILED] = (is_at_work || retries_rollback) && is_returning &&
                                    life->has_started && host->driver->sees_versions,
-        [PERSON_REPLACES_PATCH] = is_idle && life->stage == LIFE_ON_TRIAL,
+        [PERSON_REPLACES_PATCH] =
+            is_idle && host->installed == PATCH && life->stage == LIFE_ON_TRIAL,
         [FIX_REPLACES_ROLLBACK] = retries_rollback,
         [TURN_DROPS_ROLLBACK] = retries_rollback && host->runs,
         [TURN_IS_REQUESTED] = can_take_request(host) || is_switched,
@@ -53,12 +54,11 @@ static void install_by_hand(struct host *host, enum version version)
 }
 
 /* Lets the agent look at the node while no step is in progress. */
-static void look_at_node(struct host *host, bool is_content_replaced)
+static void look_at_node(struct host *host)
 {
     struct life_sight sight = look(host);
     sight.runs = host->runs;
     sight.has_passed = false;
-    sight.is_content_replaced = is_content_replaced;
     take_event(host, life_judge_rest(&host->record.life, &sight));
 }
 
@@ -91,15 +91,16 @@ void apply_detour(struct host *host, enum event event)
     } else if (event == PERSON_REPLACES_FAILED) {
         install_by_hand(host, OWN_VERSION);
     } else if (event == PERSON_REPLACES_PATCH) {
+        look_at_node(host);
         install_by_hand(host, OWN_VERSION);
-        look_at_node(host, true);
+        look_at_node(host);
         require(host->record.life.stage == LIFE_PROVEN, "version-is-content");
     } else if (event == FIX_REPLACES_ROLLBACK || event == TURN_IS_REQUESTED) {
         request_turn(host, event == TURN_IS_REQUESTED ? NO_VERSION : FIX, false, false);
     } else if (event == TURN_DROPS_ROLLBACK) {
         redirect_turn(host, STEP_NONE);
         host->given_up = NO_VERSION;
-        look_at_node(host, false);
+        look_at_node(host);
     } else {
         apply_upgrade_detour(host, event);
     }
