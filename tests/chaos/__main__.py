@@ -38,7 +38,7 @@ from .summary import Summary
 from .updates import make_update_series
 
 SKIP = 77
-ALL_SEEDS = "1-3413,3431-3433,3501-3620,3701-3764,3801-3928,10001-10300,100001-100024"
+ALL_SEEDS = "1-3413,3431-3433,3501-3620,3701-3764,3801-3928,3951-3966,10001-10300,100001-100024"
 PAIRS_SHARE_MIN = 0.95  # of the possible ones, in a run of all seeds
 FAULTY_RELEASE = "71fa521"
 DEFAULT_BUILD = SOURCE / "build/dev"

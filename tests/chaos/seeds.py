@@ -1,6 +1,7 @@
 """Says which kind of story a seed draws."""
 import random
 
+from .idle_stories import IDLE_SEEDS, draw_idle_story
 from .networks.story import (
     FIRST_SEED,
     draw_fixed_fork_story,
@@ -40,6 +41,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_story_of_any_subject(seed)
     if any(seed in seeds for seeds in MISHAP_SEEDS):
         return draw_mishap_story(seed)
+    if seed in IDLE_SEEDS:
+        return draw_idle_story(seed)
     if seed in SIGNER_SEEDS:
         return draw_signer_story(seed)
     if seed in TROUBLE_SEEDS:
