@@ -75,7 +75,11 @@ static void note_no_answer(struct watched *one, int64_t waited_ms)
 
 static void note_wrong_answer(struct watched *one, const struct rpc_http_answer *answer)
 {
-    if (answer->status == 0)
+    if (answer->status == 0 && answer->refused)
+        snprintf(one->trouble, sizeof one->trouble,
+                 "its agent does not answer: nothing listens at that address; start the agent, "
+                 "or check its web.listen");
+    else if (answer->status == 0)
         snprintf(one->trouble, sizeof one->trouble, "its agent does not answer: %.200s",
                  answer->error);
     else if (answer->status == 401)

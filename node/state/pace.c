@@ -4,7 +4,7 @@
 #include "node/state/state.h"
 
 #define USUAL_INTERVAL_MS 600000 /* between DCL's empty blocks */
-#define STEADY_GAPS_MIN 8
+#define STEADY_GAPS_MIN 16
 #define SLOW_SHARE 4  /* one in so many blocks can be slow, as with one of four proposers down */
 #define SLACK_MS 1500 /* by which a block can be made or seen late */
 #define BURST_BLOCKS 20
@@ -36,6 +36,8 @@ static bool is_chain_steady(const struct pace_facts *facts)
         slow += facts->gaps_ms[i] > slow_ms;
         rests += facts->gaps_ms[i] >= PACE_REST_MS;
     }
+    if (facts->is_idle_kind && slow > 0)
+        return false; /* as between the transactions of a turn */
     return facts->gap_count >= STEADY_GAPS_MIN && rests == 0 &&
            slow * SLOW_SHARE <= facts->gap_count && facts->silent_ms <= slow_ms + facts->median_ms;
 }

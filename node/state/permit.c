@@ -142,6 +142,20 @@ int64_t permit_get_requested_ms(const struct agent *agent)
                                     : settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
 }
 
+struct agent_reason permit_name_minimum(const struct agent *agent, const struct draw *draw,
+                                        struct agent_reason why)
+{
+    uint64_t least = view_charter(agent_view(agent))->min_validators;
+    bool is_chains_rule = agent_facts(agent)->properties.min_validators == least;
+    if (draw->live_count == 0 || draw->live_count > least)
+        return why;
+    return reason_format(
+        why.code, why.lasts,
+        "%.150s: a pause would leave %u validators live, and min_validators is %" PRIu64 "%s",
+        why.sentence, draw->live_count - 1, least,
+        is_chains_rule ? "; fewer active ones are KIP_54's low-validator state" : "");
+}
+
 bool permit_has_no_recent_misses(const struct agent *agent)
 {
     const struct chain_patience *p = &agent_facts(agent)->patience;

@@ -238,7 +238,8 @@ static void measure_blocks(struct agent *agent)
 static int64_t find_idle_gap_ms(const struct agent *agent)
 {
     int64_t gap_ms = agent->alarm.regular_gap_ms;
-    bool is_disproved = gap_ms > 0 && gap_ms < agent->guard.progress.idle_ms;
+    bool is_disproved = gap_ms > 0 && gap_ms < agent->guard.progress.idle_ms &&
+                        settings_chain(agent->settings)->empty_blocks; /* or it was a burst */
     return is_disproved ? 0 : agent_get_idle_gap_ms(agent);
 }
 

@@ -229,7 +229,7 @@ static struct agent_reason explain_wait_in_queue(const struct agent *agent)
     if (not_yet_drawn_reasons >> reason & 1)
         return reason_format("next-draw", false,
                              "the next draw is the first that counts this join");
-    return status_explain_no_permit(d, reason, rank);
+    return permit_name_minimum(agent, d, status_explain_no_permit(d, reason, rank));
 }
 
 /* --- out of the set, and returning --- */

@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include "node/driver/remedy.h"
+#include "node/guard/evidence.h"
 #include "node/home/free_space.h"
 #include "node/state/damage.h"
 #include "node/status/concern.h"
@@ -133,6 +134,23 @@ static void check_free_space(const struct agent *agent, struct concerns *all)
                        show);
 }
 
+/* Reports a node that cannot sign, while the validator's other nodes hide that. */
+static void check_signing_errors(const struct agent *agent, struct concerns *all)
+{
+    const char *error = guard_find_signing_error(agent);
+    if (!error || !agent_is_ready(agent) || !view_live(agent_view(agent), agent->core.self))
+        return;
+    const struct advice log = remedy_advise_log(agent->settings);
+    concern_set_remedy(
+        agent,
+        concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "signer", 0,
+                    "this node fails to sign every block, so the validator depends on "
+                    "its other nodes: \"%s\"; check its signer before you stop one of "
+                    "those; %s",
+                    error, log.text),
+        log.remedy);
+}
+
 void concerns_check_care(const struct agent *agent, struct concerns *all)
 {
     const char *unseen = agent->web ? web_get_listen_error(agent->web) : "";
@@ -156,6 +174,7 @@ void concerns_check_care(const struct agent *agent, struct concerns *all)
     if (!agent->turn.started)
         return;
     check_host_clock(agent, all);
+    check_signing_errors(agent, all);
     if (agent->core.own.known && !agent->core.own.funded &&
         !concerns_lack_funds_for_return(agent, &funds) && advise_funds_for_turn(agent, &funds))
         concern_set_remedy(agent, add_minor_concern(all, "funds", funds.text), funds.remedy);

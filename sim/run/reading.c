@@ -129,6 +129,10 @@ static void add_doubts(const struct sim_config *c, const struct genesis *g,
                   "rows with the same name as an earlier one: %" PRIu32
                   ", such as '%s'; each counts as a validator, so remove any that is listed twice",
                   reading->repeats, reading->repeated);
+    if (reading->known.zones > 0 && !config_given(c, "sleep") && c->sleep[0] != c->sleep[1])
+        sheet_add(notes,
+                  "the table has time zones, so operators sleep from 23:00 to 7:00, which can add "
+                  "hours to work by hand; --sleep sets other hours");
     if (reading->unknown_zones)
         sheet_add(notes,
                   "time zones that are not understood, and are drawn by chance: %" PRIu32

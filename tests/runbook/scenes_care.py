@@ -61,6 +61,21 @@ def group_member_down(world: World) -> Acts:
     return {rf"{net.urls[6]}\)?, which is down": lambda: net.node("start", 6)}
 
 
+@scene("check_signing_errors")
+def signer_refuses(world: World) -> Acts:
+    """The validator signs, and this node logs for each block that its shared signer refuses."""
+    world.devnet()
+    agent = world.ready(0, {**world.in_its_hands(), "runtime.signs_on": "yes"})
+    is_repaired = threading.Event()
+
+    def log_errors() -> None:
+        with (agent.dir / "node.log").open("a", buffering=1) as log:
+            while not is_repaired.wait(0.1):
+                log.write('ERR failed signing vote err="refused" module=consensus\n')
+    threading.Thread(target=log_errors, daemon=True).start()
+    return {"check its signer before you stop": is_repaired.set}
+
+
 @scene("check_endpoints", "has a problem")
 def other_node_gone(world: World) -> Acts:
     """A node of chain.others is down."""

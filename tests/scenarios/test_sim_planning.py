@@ -289,6 +289,7 @@ class Tables(unittest.TestCase):
 
         for zone in "(UTC+01:00) Amsterdam, Berlin", "UTC+1 (CET)", "CET (gmt +1)", "CET/CEST", "+01:00 Paris":
             self.assertEqual(play("Operator timezone (UTC)", zone)[0], play("tz", "UTC+1")[0], zone)
+        self.assertIn("so operators sleep", play("tz", "UTC+1")[1])
         self.assertIn("time zone is known for 2 of 8", play("tz", "UTC+1", "", "UTC+25", "UTC+1 or UTC-5")[1])
         self.assertIn("time zone is known for 0 of 8", play("tz", "EST / CET", "Victoria, Canada", "Berlin (9 - 5)")[1])
 
