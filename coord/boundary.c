@@ -1,6 +1,7 @@
 /* Follows blocks, and runs the open draw at each boundary. */
 #include "coord/boundary.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -146,6 +147,26 @@ uint32_t boundary_member(const struct boundary *boundary, const uint8_t address[
         if (memcmp(at->members[i].address, address, ADDRESS_SIZE) == 0)
             return i;
     return VALIDATOR_NONE;
+}
+
+void boundaries_add_past(struct boundaries *b, const struct open_boundary *first)
+{
+    struct open_boundary *at = &b->at[b->now];
+    struct boundary latest;
+    if (!boundaries_latest(b, &latest) || at->since.ms > first->time.ms)
+        return; /* a boundary was missed since then */
+    at->since = first->since;
+    for (const struct open_member *was = first->members; was < first->members + first->count;
+         was++) {
+        uint32_t index = boundary_member(&latest, was->address);
+        assert(index != VALIDATOR_NONE);
+        struct open_member *member = &at->members[index];
+        if (member->seen.ms <= first->time.ms)
+            member->seen = was->seen;
+        if (member->rested.ms < was->rested.ms)
+            member->rested = was->rested;
+    }
+    b->draw = open_make(b->table, &b->terms, at);
 }
 
 struct height boundaries_next(struct boundaries *b, uint32_t member, bool fresh)

@@ -42,4 +42,9 @@ uint32_t boundary_member(const struct boundary *boundary, const uint8_t address[
  * Returns HEIGHT_NONE if it is none of the next 64. */
 struct height boundaries_next(struct boundaries *boundaries, uint32_t member, bool fresh);
 
+/* Adds what was learnt of the time before the first boundary, and runs the latest draw again.
+ * `first` is that boundary as an agent would have it that has followed since first->since. It must
+ * have only those members that were in the set at each boundary after it, and all of those. */
+void boundaries_add_past(struct boundaries *boundaries, const struct open_boundary *first);
+
 #endif

@@ -1,5 +1,6 @@
 /* Runs the roll call (rollcall/rollcall.h) while no block comes, and writes its metrics. */
 #include "node/rollcall/rollcall.h"
+#include "node/rpc/spare.h"
 
 #include <string.h>
 
@@ -24,6 +25,7 @@ bool agent_rollcall_start(struct agent *agent, struct fault *fault)
 {
     const struct rollcall_config config = {.loop = agent->loop,
                                            .settings = agent->settings,
+                                           .rpc = agent->rpc,
                                            .has_own_node = true,
                                            .folder = agent_dir(agent),
                                            .changed = on_rollcall_changed,
@@ -36,6 +38,8 @@ bool agent_rollcall_start(struct agent *agent, struct fault *fault)
 static bool is_chain_moving(const struct agent *agent)
 {
     int64_t quiet_ms = zclock_mono() - agent->follow.block_seen_ms;
+    if (!agent->guard.progress.answers) /* the feed then reads a few blocks at a time */
+        quiet_ms -= rpc_choose_head_age_ms(agent_pace_ms(agent));
     bool has_new_block = agent->follow.ready && agent->follow.block_seen_ms > 0 &&
                          (quiet_ms < LATE_MS || quiet_ms < LATE_BLOCKS * agent_pace_ms(agent));
     return (has_new_block && !agent->follow.halted) || guard_is_left_behind(agent);

@@ -260,6 +260,11 @@ static void settle_lag(struct compare *compare, uint32_t endpoint)
         judge_lag(compare, endpoint);
     } else if (head->proof == BLOCK_FALSE) {
         judge_false(compare, compare->best, head);
+    } else if (head->silent || (head->is_unreached && (!head->has_header || head->has_commit))) {
+        judge(compare, compare->best, CHAIN_SILENT, "it does not give block %" PRId64 ": %.200s",
+              head->height, head->why.text);
+    } else if (own->is_unreached && (!own->has_header || own->has_commit)) {
+        judge_lag(compare, endpoint);
     } else {
         judge_contradiction(compare, endpoint, compare->best);
     }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/chain/internal.h"
+#include "node/rpc/refusal.h"
 
 #define TAG(endpoint, which) ((endpoint)*3 + (which))
 
@@ -47,6 +48,7 @@ static void block_prove(const struct compare *compare, struct compare_block *blo
 static void answer_bad(struct compare_block *block, const struct rpc_answer *answer)
 {
     block->silent = answer->outcome == RPC_FAILED;
+    block->is_unreached = rpc_is_ahead_of_node(answer);
     fault_set(&block->why, "%s", answer->text);
 }
 
@@ -151,7 +153,8 @@ static void header_done(struct job *job, uint32_t tag, const struct rpc_answer *
 {
     struct compare *compare = (struct compare *)job;
     struct compare_block *block = block_at(compare, tag);
-    bool refused = answer->outcome == RPC_REFUSED, first = refused && !block->refused;
+    bool refused = answer->outcome == RPC_REFUSED && !rpc_is_ahead_of_node(answer);
+    bool first = refused && !block->refused;
     block->refused = refused;
     if (first) {
         job_call(job, RPC_BLOCK_WITHOUT_TXS, params_height(block->height), block->endpoint,

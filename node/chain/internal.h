@@ -121,7 +121,8 @@ struct compare_block {
     uint32_t endpoint;
     int64_t height; /* 0: not asked for */
     bool silent, refused, has_header, has_commit, want_members;
-    bool unkeyed; /* its set has keys with which nothing can be proven */
+    bool is_unreached; /* by the node that has answered, one of several at that address */
+    bool unkeyed;      /* its set has keys with which nothing can be proven */
     enum block_proof proof;
     struct header header;
     struct block_id id;

@@ -71,6 +71,14 @@ static bool will_never_have_results(const struct feed *feed, const struct call *
            (executed && (refusal == RPC_SAYS_PRUNED || refusal == RPC_SAYS_MISSING));
 }
 
+/* Reads headers from commits from now on, until the own node has been away. */
+static void ask_head_without_meta(struct feed *feed, const struct call *call, const char *why)
+{
+    feed->lacks_metas = true;
+    if (!feed_ask(feed, CALL_HEAD, call->height, 1, call->tried))
+        fail_call(feed, call, why);
+}
+
 /* Retries a failed call on the same endpoint, or else on a different one, or else gives it up. */
 static void handle_failed_call(struct feed *feed, struct call *call,
                                const struct rpc_answer *answer)
@@ -81,6 +89,12 @@ static void handle_failed_call(struct feed *feed, struct call *call,
         feed_ask_again(feed, call);
         return;
     }
+    if (call->kind == CALL_META) {
+        ask_head_without_meta(feed, call, answer->text);
+        return;
+    }
+    if (call->kind == CALL_COMMIT)
+        feed->seal.is_denied |= answer->outcome == RPC_REFUSED && !rpc_is_ahead_of_node(answer);
     if (call->kind == CALL_RESULTS)
         feed_slot(feed, call->height)->results_later |=
             !will_never_have_results(feed, call, answer);
@@ -100,6 +114,8 @@ static void handle_malformed_answer(struct feed *feed, struct call *call, struct
     if (call->kind == CALL_STATUS) {
         fault_set(&whole, "status from %s: %s", feed_url(feed, call->endpoint), fault->text);
         feed_take_status(feed, call->endpoint, NULL, whole.text);
+    } else if (call->kind == CALL_META) {
+        ask_head_without_meta(feed, call, fault->text);
     } else if (feed_contradicted(feed, call->kind, call->height, call->endpoint, tried, fault)) {
         retry_on_other_endpoint(feed, call);
     }
@@ -121,10 +137,22 @@ static void handle_status_result(struct feed *feed, struct call *call, const jso
 {
     struct reply_status status;
     struct fault fault;
-    if (reply_status(result, &status, &fault))
-        feed_take_status(feed, call->endpoint, &status, NULL);
-    else
+    if (!reply_status(result, &status, &fault)) {
         handle_malformed_answer(feed, call, &fault);
+        return;
+    }
+    int64_t earliest = (int64_t)feed->endpoints[call->endpoint].earliest;
+    if (call->head_age_ms > 0 && earliest <= status.latest_height)
+        status.earliest_height = earliest; /* a commit does not tell it */
+    feed_take_status(feed, call->endpoint, &status, NULL);
+}
+
+static void handle_meta_result(struct feed *feed, struct call *call, struct reply_headers *headers)
+{
+    if (headers->count == 1)
+        feed_take_meta(feed, call, headers);
+    else
+        ask_head_without_meta(feed, call, "none of the nodes has it");
 }
 
 /* Parses the result of a successful call and passes it to the handler for its kind. */
@@ -138,6 +166,10 @@ static void dispatch_result(struct feed *feed, struct call *call, const json_t *
     case CALL_HEADERS:
         PARSE_AND_HANDLE(reply_headers, feed_take_headers);
         break;
+    case CALL_META:
+        PARSE_AND_HANDLE(reply_headers, handle_meta_result);
+        break;
+    case CALL_BARE:
     case CALL_BLOCK:
         PARSE_AND_HANDLE(reply_block, feed_take_block);
         break;

@@ -17,6 +17,8 @@ static const struct {
     [CALL_COMMIT] = {"commit", "commit of block"},
     [CALL_HEAD] = {"commit", "header"},
     [CALL_LAST] = {"commit", "last commit of block"},
+    [CALL_BARE] = {RPC_BLOCK_WITHOUT_TXS, "block"},
+    [CALL_META] = {"blockchain", "header"},
 };
 
 /* --- who --- */
@@ -53,7 +55,7 @@ static json_t *params_of(const struct call *call)
     int64_t height = (int64_t)call->height;
     if (call->kind == CALL_STATUS)
         return NULL;
-    if (call->kind == CALL_HEADERS)
+    if (call->kind == CALL_HEADERS || call->kind == CALL_META)
         return json_pack("{s:o, s:o}", "minHeight", json_sprintf("%" PRId64, height), "maxHeight",
                          json_sprintf("%" PRId64, height + call->count - 1));
     return call->kind == CALL_SET ? params_page(height, call->page)
@@ -99,8 +101,11 @@ void feed_pump(struct feed *feed)
         c->sent_ms = zclock_mono();
         if (c->since_ms == 0)
             c->since_ms = c->sent_ms;
-        c->ticket = rpc_call(feed->config.rpc, kinds[c->kind].method, params_of(c), c->endpoint,
-                             take_answer, c);
+        const struct rpc_needs needs = {.wants_final = c->kind == CALL_LAST,
+                                        .head_age_ms = c->head_age_ms};
+        const char *method = c->head_age_ms > 0 ? "commit" : kinds[c->kind].method;
+        c->ticket = rpc_call_with(feed->config.rpc, method, params_of(c), c->endpoint, needs,
+                                  take_answer, c);
     }
 }
 
@@ -131,9 +136,10 @@ static struct call *make_call(struct feed *feed, enum call_kind kind, uint64_t h
     return call;
 }
 
-void feed_ask_status(struct feed *feed, uint32_t endpoint)
+void feed_ask_status(struct feed *feed, uint32_t endpoint, int64_t head_age_ms)
 {
     struct call *call = make_call(feed, CALL_STATUS, 0, endpoint);
+    call->head_age_ms = head_age_ms;
     call->place = zlistx_add_end(feed->calls, call);
     feed_pump(feed);
 }
@@ -144,6 +150,9 @@ bool feed_ask(struct feed *feed, enum call_kind kind, uint64_t height, uint32_t 
     uint32_t endpoint = feed_pick(feed, kind, height, count, tried);
     if (endpoint == RPC_ANY)
         return false;
+    /* A provider's commit is shared with other calls. The own node's would be read for nothing. */
+    if (kind == CALL_HEAD || kind == CALL_META)
+        kind = endpoint == feed->own && feed->live && !feed->lacks_metas ? CALL_META : CALL_HEAD;
     struct call *call = make_call(feed, kind, height, endpoint);
     call->count = count;
     call->tried = tried;

@@ -200,18 +200,15 @@ static bool signed_by(struct feed *feed, struct slot *slot)
     return false;
 }
 
-static bool is_ready(struct feed *feed, const struct slot *slot)
+static bool is_ready(struct feed *feed, struct slot *slot)
 {
-    const struct header *h = &slot->header;
     const struct slot *before = feed_slot(feed, slot->height - 1);
     bool first = slot->height == feed->first.n;
-    if (slot->height != feed->next || !slot->here)
-        return false;
-    if (!slot->next.set &&
-        (slot->next.height > 0 || !hash_equal(&h->validators_hash, &h->next_validators_hash)))
+    if (slot->height != feed->next || !slot->here || (first && !feed->first_set.set) ||
+        feed_awaits_set(feed, slot))
         return false;
     if (first)
-        return feed->first_set.set != NULL;
+        return true;
     return !before->results_wanted || before->results_here || before->results_gone;
 }
 
@@ -409,7 +406,8 @@ static void refuse_leader(struct feed *feed)
     struct fault line;
     fault_set(&line, "commit of block %llu, which only %s shows: not available (%s)",
               (unsigned long long)feed->top.n, feed_url(feed, feed->leader), feed->seal.why);
-    rpc_suspect(feed->config.rpc, feed->leader, line.text);
+    if (feed->seal.is_denied)
+        rpc_suspect(feed->config.rpc, feed->leader, line.text);
     feed_stand_back(feed, line.text, true);
 }
 

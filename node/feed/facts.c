@@ -155,6 +155,7 @@ bool feed_facts_add(struct feed *feed, struct slot *slot, const struct set *afte
         .height = height_at(slot->height),
         .time = {time_stamp_ms(&slot->header.time)},
         .app_version = slot->header.version_app,
+        .is_undated = !feed_set_has_hash(feed->now, &slot->header.validators_hash),
     };
     memcpy(facts.hash, slot->id.hash.bytes, HASH_SIZE);
     if (slot->full && feed->before &&

@@ -148,6 +148,7 @@ void feed_destroy(struct feed **feed)
     zlistx_destroy(&f->calls);
     wake_destroy(&f->end_wake);
     wake_destroy(&f->poll_wake);
+    feed_past_destroy(f);
     free_chain(f);
     free(f->facts);
     free(f->begin_set);

@@ -16,7 +16,9 @@
  * What is asked. A block always, its results only where it has transactions that the view knows, V(h+1) only where header h says that it
  * differs from V(h). Where the rule needs nothing but sets (the reference size), headers are
  * read twenty at a time. With `thorough` everything is asked for at every height and every commit's signatures are
- * verified, those for nil too.
+ * verified, those for nil too. A set's later pages are asked for only if the header's hash shows
+ * that they have changed. The open draw needs only the times of old headers, so a few of their
+ * sets are read, and the view gets the other changes late.
  *
  * Who is asked. One endpoint is one's own node: its head is the head, and whatever it has is read from it. Blocks that
  * it no longer has come from others. A call that fails goes to the next endpoint; an answer that a hash
@@ -24,6 +26,8 @@
  * could answer, the feed ends with a fault that names the height, what is wrong and who said it:
  *
  *     block 57 from http://127.0.0.1:26657: its header does not match block_id.hash (99E026A1 there, FB4D1C7D computed)
+ *
+ * A provisional commit, a height that a node has not reached, and a call that fails accuse no one.
  *
  * What no hash binds is believed of one's own node: the codespace of a result (it comes from others only where one's own
  * node has the block no more) and the records.

@@ -8,6 +8,25 @@
 
 /* --- asking --- */
 
+/* Returns how old a provider's latest commit can be if that serves as its status, or else 0. It does
+ * while others keep a light feed going: the commit is also the top's header and seal, and the key's
+ * watch needs it too. */
+static int64_t choose_head_age_ms(const struct feed *feed, uint32_t endpoint)
+{
+    const struct endpoint *own = &feed->endpoints[feed->own];
+    if (!feed->config.chain->watches_only || !feed->live || endpoint == feed->own ||
+        !feed->endpoints[endpoint].usable || feed->lost || own->younger ||
+        (own->usable && own->latest >= feed->top.n))
+        return 0;
+    int64_t pace_ms = view_block_ms(feed->view, view_head(feed->view));
+    int64_t age_ms = rpc_choose_head_age_ms(pace_ms);
+    if (zclock_mono() - feed->moved_ms > 2 * age_ms + FEED_STILL_BLOCKS * pace_ms)
+        return 0;
+    if (feed->config.poll_ms < FEED_POLL_MS_DEFAULT)
+        return pace_ms < FEED_OTHERS_MS ? pace_ms : FEED_OTHERS_MS;
+    return age_ms;
+}
+
 static void ask(struct feed *feed, uint32_t endpoint)
 {
     if (feed->endpoints[endpoint].asking)
@@ -15,7 +34,7 @@ static void ask(struct feed *feed, uint32_t endpoint)
     feed->endpoints[endpoint].asking = true;
     if (endpoint == feed->own)
         feed->own_asked_ms = zclock_mono();
-    feed_ask_status(feed, endpoint);
+    feed_ask_status(feed, endpoint, choose_head_age_ms(feed, endpoint));
 }
 
 static void ask_others(struct feed *feed)
@@ -121,6 +140,8 @@ static void hear_own(struct feed *feed, const struct reply_status *status, const
     if (!status && feed->live && !feed->silent)
         feed_note(feed, why);
     feed->silent = !status && feed->live;
+    if (!status)
+        feed->lacks_metas = false;
 }
 
 /* --- who leads --- */

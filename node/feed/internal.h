@@ -9,6 +9,7 @@
  *     set.c                       validator sets, put together from pages
  *     ask.c                       calls: who is asked, and who next
  *     kept.c  replay.c  facts.c   a view from a journal; the short forms of blocks, made and given to the view
+ *     past.c                      the open draw's boundaries before the first one
  *     map.c                       accounts to validators, as of a place in the chain
  *     state.c                     what is kept; where it goes on
  *
@@ -21,7 +22,9 @@
 #include "coord/boundary.h"
 #include "node/base/wake.h"
 #include "node/feed/feed.h"
+#include "node/feed/past.h"
 #include "node/rpc/reply.h"
+#include "node/rpc/spare.h"
 #include "proto/message/arena.h"
 #include "proto/tx/tx.h"
 
@@ -29,6 +32,7 @@
 #define FEED_AHEAD 4    /* full blocks held per call in flight */
 #define FEED_HEADERS 20 /* what one blockchain reply holds */
 #define FEED_SETS_KEPT 64
+#define FEED_OLD_SETS 4 /* that are read for the headers before the open draw's first commits */
 /* Of a set. Validators have a power of 1 or 10; with this one no sum that the view makes can overflow. */
 #define FEED_POWER_MAX (INT64_C(1) << 48)
 #define FEED_SIGNATURES 50000 /* verified without being asked to */
@@ -91,7 +95,8 @@ struct facts {
     struct view_change *changes;
     struct deed *deeds;
     uint32_t missing_count, nil_count, change_count, deed_count;
-    bool unproved; /* nobody gives the results */
+    bool unproved;   /* nobody gives the results */
+    bool is_undated; /* sets were left out before it, so its changes can be older */
 };
 
 /* --- accounts --- */
@@ -121,6 +126,8 @@ enum call_kind {
     CALL_COMMIT,
     CALL_HEAD,
     CALL_LAST,
+    CALL_BARE, /* the block in place of these two; its transactions are dropped as they arrive */
+    CALL_META, /* in place of HEAD: the header without signatures */
 };
 
 struct call {
@@ -136,6 +143,7 @@ struct call {
     uint32_t tried, tries; /* endpoints, a bit each; of this endpoint */
     int64_t since_ms;      /* zclock_mono() of the first try, */
     int64_t sent_ms;       /* and of this one */
+    int64_t head_age_ms;   /* of a status, as feed_ask_status() has it */
     uint64_t ticket;       /* 0: waits to be sent */
 };
 
@@ -191,6 +199,7 @@ struct seal {
     struct reply_commit commit;
     uint32_t endpoint, tried;
     char why[FAULT_MAX]; /* SEAL_REFUSED */
+    bool is_denied;      /* by a node that has the height */
 };
 
 /* The latest block that the view has, to begin anew behind it. */
@@ -215,6 +224,7 @@ struct feed {
     bool settling;
     struct view *view;
     struct boundaries *boundaries; /* where nobody can be paused; else NULL */
+    struct feed_past *past;        /* while boundaries before the first can matter */
 
     struct endpoint endpoints[RPC_ENDPOINTS_MAX];
     uint32_t endpoint_count, own, leader;
@@ -241,6 +251,8 @@ struct feed {
     struct set_ask first_set;
     struct set *kept[FEED_SETS_KEPT];
     uint32_t keep_at;
+    uint32_t old_sets; /* asked for so far, of FEED_OLD_SETS */
+    bool lacks_metas;  /* the own node has refused a CALL_META */
 
     struct facts *facts; /* the first `given` of them have been given to the view */
     size_t fact_count, fact_room, given;
@@ -304,6 +316,7 @@ const uint8_t *feed_known_hash(const struct feed *feed, uint64_t height); /* NUL
 struct set *feed_set_hold(struct set *set);
 void feed_set_drop(struct set **set);
 struct set *feed_set_kept(const struct feed *feed, const struct hash *hash); /* not held; NULL */
+bool feed_set_has_hash(const struct set *set, const struct hash *hash);
 void feed_set_reset(struct set_ask *into);
 
 struct slot *feed_slot(struct feed *feed, uint64_t height);
@@ -346,7 +359,8 @@ bool feed_kept_sets(const struct feed *feed, const struct set *now, const struct
 /* Asks an endpoint that has the height and is not among `tried`. False when there is none. */
 bool feed_ask(struct feed *feed, enum call_kind kind, uint64_t height, uint32_t count,
               uint32_t tried);
-void feed_ask_status(struct feed *feed, uint32_t endpoint);
+/* With a `head_age_ms`, its latest commit stands in for the status (node/rpc/spare.h). */
+void feed_ask_status(struct feed *feed, uint32_t endpoint, int64_t head_age_ms);
 bool feed_ask_page(struct feed *feed, struct set_ask *into, uint32_t page, uint32_t endpoint);
 void feed_ask_again(struct feed *feed, const struct call *call); /* of the same endpoint */
 void feed_pump(struct feed *feed);
@@ -376,6 +390,7 @@ void feed_schedule(struct feed *feed);
 enum call_kind feed_block_call(const struct feed *feed, bool full); /* how one is asked for */
 void feed_take_block(struct feed *feed, const struct call *call, struct reply_block *block);
 void feed_take_head(struct feed *feed, const struct call *call, struct reply_commit *head);
+void feed_take_meta(struct feed *feed, const struct call *call, struct reply_headers *headers);
 void feed_take_last(struct feed *feed, const struct call *call, struct reply_commit *last);
 void feed_take_headers(struct feed *feed, const struct call *call, struct reply_headers *headers);
 void feed_take_results(struct feed *feed, const struct call *call, struct reply_results *results);
@@ -385,6 +400,8 @@ void feed_want_results(struct feed *feed, struct slot *slot, uint32_t tried);
 /* All have been asked: later once more, or it goes on without. */
 void feed_without_results(struct feed *feed, uint64_t height, const char *why);
 void feed_results_again(struct feed *feed);
+/* Returns whether the slot at `next` still lacks V(height + 1), and asks for an old one. */
+bool feed_awaits_set(struct feed *feed, struct slot *slot);
 /* of a slot that is here */
 bool feed_wants_results(const struct feed *feed, const struct slot *slot);
 

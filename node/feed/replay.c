@@ -83,8 +83,8 @@ static void note_changes(struct feed *feed, const struct facts *facts, struct in
         if (member == seen->known.member)
             continue; /* another power */
         seen->known.member = member;
-        seen->known.since = height_after(facts->height, 1);
-        seen->known.since_ms = decided;
+        seen->known.since = facts->is_undated ? HEIGHT_NONE : height_after(facts->height, 1);
+        seen->known.since_ms = facts->is_undated ? (struct instant){0} : decided;
     }
 }
 
@@ -150,6 +150,9 @@ static void give_block(struct feed *feed, const struct facts *facts, struct inst
     feed_keep_hash(feed, facts->height, facts->hash);
     if (feed->boundaries)
         boundaries_take(feed->boundaries, feed->view, &block, block.height.n >= feed->full_from.n);
+    /* An observer has no validator, and often a provider for its node. */
+    if (feed->boundaries && feed->config.follow && feed->config.enrolled)
+        feed_past_take_block(feed);
     if (feed->config.taken)
         feed->config.taken(feed->config.owner, feed->view, &block);
     if (draw && feed->config.draw)

@@ -108,6 +108,22 @@ static bool set_fits(struct feed *feed, const struct set_ask *into, struct fault
            header_check_set(header, next, set->members, set->total, fault);
 }
 
+/* Completes a set that has its first page with the further pages of the latest one, and returns
+ * whether the header promises just that. Most delegations go to the validators of the first page. */
+static bool borrow_later_pages(struct feed *feed, struct set_ask *into)
+{
+    const struct set *latest = feed->kept[(feed->keep_at - 1) % FEED_SETS_KEPT];
+    struct reply_set *set = &into->pages;
+    struct fault unused;
+    bool next;
+    if (feed->thorough || !latest || latest->count != set->total || set->here == set->total)
+        return false;
+    memcpy(set->members + set->here, latest->members + set->here,
+           (set->total - set->here) * sizeof *set->members);
+    const struct header *header = promise(feed, into, &next);
+    return header_check_set(header, next, set->members, set->total, &unused);
+}
+
 void feed_set_take(struct feed *feed, const struct call *call, struct reply_validators *page)
 {
     struct set_ask *into = call->into;
@@ -115,11 +131,13 @@ void feed_set_take(struct feed *feed, const struct call *call, struct reply_vali
     if (call->attempt != into->attempt)
         return;
     bool good = reply_set_take(&into->pages, (int64_t)into->height, call->page, page, &fault);
-    for (uint32_t p = 2; good && call->page == 1 && (p - 1) * REPLY_PAGE < page->total; p++)
+    bool is_proven = good && call->page == 1 && borrow_later_pages(feed, into);
+    for (uint32_t p = 2;
+         good && !is_proven && call->page == 1 && (p - 1) * REPLY_PAGE < page->total; p++)
         feed_ask_page(feed, into, p, call->endpoint);
-    if (good && into->pages.here < into->pages.total)
+    if (good && !is_proven && into->pages.here < into->pages.total)
         return;
-    if (!good || !set_fits(feed, into, &fault)) {
+    if (!is_proven && (!good || !set_fits(feed, into, &fault))) {
         uint32_t tried = into->tried;
         if (feed_contradicted(feed, CALL_SET, into->height, call->endpoint, &tried, &fault))
             feed_set_ask(feed, into, into->height, tried);

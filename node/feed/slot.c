@@ -120,6 +120,32 @@ void feed_results_again(struct feed *feed)
     feed_want_results(feed, slot, 0);
 }
 
+/* Returns whether only the time of this header matters to the open draw. The last such slot promises
+ * the set that has signed the first commit which is read. */
+static bool is_old(const struct feed *feed, const struct slot *slot)
+{
+    return feed->boundaries && feed->config.follow && slot->height + 2 <= feed->full_from.n;
+}
+
+/* Where powers change in every block, the sets of old headers would take a thousand calls. */
+bool feed_awaits_set(struct feed *feed, struct slot *slot)
+{
+    const struct header *h = &slot->header;
+    const struct set *now = slot->height == feed->first.n ? feed->first_set.set : feed->now;
+    if (slot->next.set || slot->next.height > 0)
+        return !slot->next.set;
+    if (!is_old(feed, slot))
+        return !hash_equal(&h->validators_hash, &h->next_validators_hash);
+    if (feed_set_has_hash(now, &h->next_validators_hash))
+        return false;
+    slot->next.set = feed_set_hold(feed_set_kept(feed, &h->next_validators_hash));
+    if (slot->next.set || (feed->old_sets >= FEED_OLD_SETS && slot->height + 2 < feed->full_from.n))
+        return false;
+    feed->old_sets++;
+    feed_set_ask(feed, &slot->next, slot->height + 1, 0);
+    return true;
+}
+
 static void want_set(struct feed *feed, struct slot *slot)
 {
     const struct header *h = &slot->header;
@@ -170,7 +196,8 @@ static void settle(struct feed *feed, struct slot *slot)
     reply_block_free_txs(&slot->block); /* many blocks can wait, of 21 MB each */
     if (slot->height == feed->first.n)
         want_first_set(feed, slot);
-    want_set(feed, slot);
+    if (!is_old(feed, slot))
+        want_set(feed, slot);
     if (slot->height < feed->top.n && feed_wants_results(feed, slot))
         feed_want_results(feed, slot, 0);
 }
@@ -242,10 +269,25 @@ void feed_take_head(struct feed *feed, const struct call *call, struct reply_com
     reply_block_destroy(&block);
 }
 
+void feed_take_meta(struct feed *feed, const struct call *call, struct reply_headers *headers)
+{
+    struct reply_commit head = {.header = headers->metas[0].header,
+                                .commit.block_id = headers->metas[0].id};
+    feed_take_head(feed, call, &head);
+}
+
+/* A node that lags, or a cache, gives a provisional commit. That is no lie, and the block itself has
+ * the final one. */
 void feed_take_last(struct feed *feed, const struct call *call, struct reply_commit *last)
 {
     struct reply_block block = feed_slot(feed, call->height)->block;
+    struct fault unused;
     feed_slot(feed, call->height)->block = (struct reply_block){.tx_count = 0};
+    if (!last->canonical && !header_check_commit(&block.header, &last->commit, &unused)) {
+        if (!feed_ask(feed, CALL_BARE, call->height, 1, call->tried))
+            lost(feed, call->height);
+        return;
+    }
     block.last_commit = last->commit;
     last->commit = (struct commit){.height = 0}; /* its memory is the block's now */
     feed_take_block(feed, call, &block);
@@ -274,6 +316,13 @@ static void take_header(struct feed *feed, const struct call *call, uint64_t hei
 void feed_take_headers(struct feed *feed, const struct call *call, struct reply_headers *headers)
 {
     struct fault fault;
+    if (headers->count < call->count && feed->config.follow &&
+        headers->last_height < (int64_t)(call->height + call->count - 1)) { /* a node that lags */
+        if (!feed_ask(feed, CALL_HEADERS, call->height, call->count,
+                      call->tried | UINT32_C(1) << call->endpoint))
+            lost(feed, call->height + call->count - 1);
+        return;
+    }
     if (headers->count != call->count) { /* a node that has pruned meanwhile, or none of ours */
         uint32_t tried = call->tried;
         fault_set(&fault, "%u of %u headers", headers->count, call->count);

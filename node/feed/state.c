@@ -148,12 +148,16 @@ void feed_set_drop(struct set **set)
     free(s);
 }
 
+bool feed_set_has_hash(const struct set *set, const struct hash *hash)
+{
+    return set && !hash->none && memcmp(set->hash, hash->bytes, HASH_SIZE) == 0;
+}
+
 /* Returns the cached validator set with this hash, without taking a reference, or NULL. */
 struct set *feed_set_kept(const struct feed *feed, const struct hash *hash)
 {
     for (uint32_t i = 0; i < FEED_SETS_KEPT; i++)
-        if (feed->kept[i] && !hash->none &&
-            memcmp(feed->kept[i]->hash, hash->bytes, HASH_SIZE) == 0)
+        if (feed_set_has_hash(feed->kept[i], hash))
             return feed->kept[i];
     return NULL;
 }

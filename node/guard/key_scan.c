@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "coord/source.h"
+#include "node/rpc/refusal.h"
+#include "node/rpc/spare.h"
 
 #define PRECOMMIT 3        /* the step of a commit's votes in a signing state */
 #define FRESH_MS 1500      /* a round that ended so lately need not be repeated for a start */
@@ -47,6 +49,8 @@ struct source {
     uint64_t height;      /* of the commit that is asked for; 0: the latest */
     struct commit commit; /* owned */
     uint32_t index;       /* of the key in it */
+    bool is_provisional;
+    int64_t head_age_ms; /* the latest commit was fetched so long before the round began */
     char node_id[sizeof((struct reply_status *)NULL)->node_id];
     bool has_power;
     bool was_own_silent; /* after this member had shown the key */
@@ -65,6 +69,7 @@ struct key_scan {
 };
 
 static void ask_commit(struct source *source, uint64_t height);
+static void ask_next_block(struct source *source);
 static void ask_member_status(struct source *source);
 
 /* --- calls --- */
@@ -91,16 +96,35 @@ static void drop_commit(struct source *source)
     source->commit = (struct commit){.sigs = NULL};
 }
 
+/* Returns whether the key is in one of the last two commits. If the final ones could not be read
+ * that far, as from a node that lags, the latest that was read stands in for them. */
+static bool is_in_latest_commits(const struct source_memory *seen)
+{
+    uint64_t reach = seen->signed_at >= seen->read_to ? SOURCE_BEHIND_BLOCKS : 1;
+    return seen->signed_at > 0 && seen->signed_at + reach >= seen->head;
+}
+
+/* A round is as old as its latest commit, so that a start never relies on a shared one. */
 static void end_round(struct source *source, bool has_answered)
 {
     drop_commit(source);
     source->called = NULL;
     source->seen.has_answered = has_answered;
     source->seen.searched_to = source->seen.read_to;
-    source->seen.was_signing =
-        source->seen.signed_at > 0 && source->seen.signed_at + 1 >= source->seen.head;
-    source->seen.finished_ms = zclock_mono();
+    source->seen.was_signing = is_in_latest_commits(&source->seen);
+    source->seen.finished_ms = zclock_mono() - source->head_age_ms;
+    source->seen.asked_ms -= source->head_age_ms;
     source->scan->config.round_ended(source->scan->config.owner);
+}
+
+/* An older head serves only while neither a start nor the release of the key can depend on it. */
+static struct rpc_needs describe_needs(const struct source *source)
+{
+    const struct key_scan_wish *wish = &source->scan->wish;
+    bool can_wait = wish->is_idle && (!wish->awaits_quiet || source->seen.was_signing);
+    return (struct rpc_needs){.is_for_key = true,
+                              .wants_final = true,
+                              .head_age_ms = can_wait ? rpc_choose_head_age_ms(wish->pace_ms) : 0};
 }
 
 /* Continues the round of `source` with a call to `asked`. Takes the reference to `params`. */
@@ -109,7 +133,8 @@ static void call_node(struct source *source, struct source *asked, const char *m
 {
     source->called = connect_source(asked);
     if (source->called) {
-        source->ticket = rpc_call(source->called, method, params, asked->endpoint, done, source);
+        source->ticket = rpc_call_with(source->called, method, params, asked->endpoint,
+                                       describe_needs(source), done, source);
         return;
     }
     json_decref(params);
@@ -197,6 +222,10 @@ static void continue_with_next_commit(struct source *source)
 {
     struct source_memory *seen = &source->seen;
     uint64_t above = source->scan->wish.above, noted = source->scan->wish.noted;
+    if (source->height > 0 && source->is_provisional) {
+        ask_next_block(source);
+        return;
+    }
     if (source->height > 0)
         seen->read_to = source->height;
     if (seen->read_from == 0)
@@ -218,7 +247,8 @@ static void continue_with_next_commit(struct source *source)
 
 static void take_sources_vote(struct source *source)
 {
-    const struct key_vote vote = {.is_final = (uint64_t)source->commit.height < source->seen.head,
+    const struct key_vote vote = {.is_final = !source->is_provisional &&
+                                              (uint64_t)source->commit.height < source->seen.head,
                                   .is_proven = source->kind == SOURCE_OWN};
     take_vote(source->scan, &source->commit, source->index, vote);
     continue_with_next_commit(source);
@@ -307,7 +337,8 @@ static void on_commit(void *owner, const struct rpc_answer *answer)
     struct source *source = owner;
     struct header header;
     bool is_read = answer->outcome == RPC_OK && read_commit(source, answer->result, &header);
-    if (!is_read && answer->outcome != RPC_FAILED && !source->has_no_commits) {
+    if (!is_read && answer->outcome != RPC_FAILED && !rpc_is_ahead_of_node(answer) &&
+        !source->has_no_commits) {
         source->has_no_commits = true;
         ask_commit(source, source->height);
         return;
@@ -317,9 +348,29 @@ static void on_commit(void *owner, const struct rpc_answer *answer)
         end_round(source, source->height > 0); /* it need not keep earlier blocks */
         return;
     }
-    if (source->height == 0)
+    source->is_provisional = rpc_is_commit_provisional(answer->result);
+    if (source->height == 0) {
+        source->head_age_ms = answer->age_ms;
         record_head(source, &header);
+    }
     search_commit(source);
+}
+
+static void on_next_block(void *owner, const struct rpc_answer *answer)
+{
+    if (answer->outcome == RPC_OK && json_object_get(answer->result, "block") &&
+        !rpc_is_commit_provisional(answer->result))
+        on_commit(owner, answer);
+    else
+        end_round(owner, true);
+}
+
+/* Asks for the block that has the final commit, since a cache can keep the provisional one. */
+static void ask_next_block(struct source *source)
+{
+    drop_commit(source);
+    call_node(source, source, RPC_BLOCK_WITHOUT_TXS, params_height((int64_t)source->height + 1),
+              on_next_block);
 }
 
 static void ask_commit(struct source *source, uint64_t height)
@@ -397,6 +448,7 @@ static void begin_round_if_due(struct source *source, int64_t interval_ms)
         return;
     source->seen.asked_ms = zclock_mono();
     source->was_own_silent = false;
+    source->head_age_ms = 0;
     if (source->kind == SOURCE_MEMBER)
         ask_member_status(source);
     else
@@ -416,6 +468,19 @@ void key_scan_ask(struct key_scan *scan, const struct key_scan_wish *wish)
         begin_round_if_due(&scan->sources[i], wish->interval_ms);
     if (wish->own_height > wish->above && wish->own_height != own->seen.head)
         begin_round_if_due(own, own_interval_ms);
+}
+
+void key_scan_retry_sources(struct key_scan *scan)
+{
+    rpc_let_watch_try(scan->config.rpc);
+    for (struct source *source = scan->sources; source < scan->sources + scan->count; source++) {
+        struct source_memory *seen = &source->seen;
+        if (source->kind != SOURCE_OTHER || seen->has_answered || seen->finished_ms == 0)
+            continue;
+        seen->finished_ms = zclock_mono() - FRESH_MS;
+        if (!source->called)
+            seen->asked_ms = 0;
+    }
 }
 
 /* Returns whether the chain of a witness has had a new block lately. A block's time is that of the previous block's votes, and serves until
@@ -533,6 +598,7 @@ struct key_scan *key_scan_create(const struct key_scan_config *config)
         calloc(1, sizeof *scan + (endpoints + member_count) * sizeof *scan->sources);
     assert(scan);
     scan->config = *config;
+    rpc_spare_providers(config->rpc); /* or the other callers would use up what this one needs */
     scan->ca_file = ca_file ? strdup(ca_file) : NULL;
     scan->timeout_ms = settings_ms(config->settings, SETTING_CHAIN_TIMEOUT);
     add_direct_source(scan, SOURCE_OWN, settings_text(config->settings, SETTING_CHAIN_NODE));

@@ -1,5 +1,6 @@
 /* Adds to each start what is known of the key, and makes it wait for the nodes that could know more (coord/key.h). */
 #include "node/guard/key_internal.h"
+#include "node/guard/key_scan.h"
 
 #define GATE_GAP_MS 1500 /* a start that waits asks more often than this */
 #define SAME_START_MS 30000
@@ -47,8 +48,11 @@ void guard_add_key_facts(struct agent *agent, struct start_facts *facts)
     if (!is_same_start)
         key->gate_since_ms = now_ms;
     key->gate_asked_ms = now_ms;
-    if (key->is_local && !guard_awaits_key_release(agent) && !key_is_node_current(agent))
+    if (key->is_local && !guard_awaits_key_release(agent) && !key_is_node_current(agent)) {
+        if (!is_same_start)
+            key_scan_retry_sources(key->scan);
         facts->awaits_evidence = await_evidence(agent);
+    }
     facts->signs_elsewhere = guard_signs_elsewhere(agent);
     facts->has_left_its_state = key->is_local && key->is_in_doubt;
 }

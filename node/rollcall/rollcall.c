@@ -185,7 +185,7 @@ struct rollcall *rollcall_create(const struct rollcall_config *config, struct fa
     assert(rollcall);
     rollcall->config = *config;
     names_open(&rollcall->names, config->folder);
-    rollcall->rpc = session_rpc(config->settings, config->loop, fault);
+    rollcall->rpc = config->rpc ? config->rpc : session_rpc(config->settings, config->loop, fault);
     if (!rollcall->rpc ||
         !wake_open(&rollcall->wake, config->loop, start_due_looks, rollcall, fault)) {
         rollcall_destroy(&rollcall);
@@ -205,7 +205,8 @@ void rollcall_destroy(struct rollcall **slot)
         return;
     for (uint32_t i = 0; i < rollcall->probe_count; i++)
         probe_reset(&rollcall->probes[i]);
-    rpc_destroy(&rollcall->rpc);
+    if (!rollcall->config.rpc)
+        rpc_destroy(&rollcall->rpc);
     wake_destroy(&rollcall->wake);
     names_close(&rollcall->names);
     json_decref(rollcall->report);

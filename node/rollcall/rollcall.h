@@ -32,9 +32,10 @@ struct rollcall;
 struct rollcall_config {
     zloop_t *loop;                   /* borrowed */
     const struct settings *settings; /* name the nodes; only read by rollcall_create() */
-    bool has_own_node;               /* the others are asked only if the first has no sums */
-    const char *folder;              /* where names are kept for the next start; NULL: nowhere */
-    void (*changed)(void *owner);    /* rollcall_get() has a different result; can be NULL */
+    struct rpc *rpc;    /* borrowed, with these nodes; NULL: it makes a client of its own */
+    bool has_own_node;  /* the others are asked only if the first has no sums */
+    const char *folder; /* where names are kept for the next start; NULL: nowhere */
+    void (*changed)(void *owner); /* rollcall_get() has a different result; can be NULL */
     void *owner;
 };
 

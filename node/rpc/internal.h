@@ -15,7 +15,7 @@
 #define TEXT_MAX 640 /* a URL, a method and a fault */
 #define SHARED_MAX 48
 
-enum subject_kind { SUBJECT_OTHER, SUBJECT_COMMIT, SUBJECT_VALIDATORS };
+enum subject_kind { SUBJECT_OTHER, SUBJECT_COMMIT, SUBJECT_VALIDATORS, SUBJECT_BARE_BLOCK };
 
 /* What a call asks for. */
 struct subject {

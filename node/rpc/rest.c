@@ -2,10 +2,10 @@
 #include "node/rpc/rest.h"
 
 #define FREE_FAILURES 2
-#define FIRST_MS 2000
+#define FIRST_MS 5000
 #define GROWTH 4
 #define LONGEST_MS 60000
-#define NO_REPLY_LONGEST_MS 5000
+#define NO_REPLY_LONGEST_MS 3000
 #define LATER_MS 3000 /* no limit by the second refuses for so long */
 #define LIMIT_MIN 30  /* after fewer answers, it was not this agent that used the limit up */
 #define LIMIT_MS 600000

@@ -1,7 +1,7 @@
 /* Decides when a provider is left alone. A provider is any endpoint but the operator's own node.
  *
- *     failures in a row    1   2   3     4     5      6 ...
- *     rest                 -   -   2 s   8 s   32 s   60 s        any answer ends it
+ *     failures in a row    1   2   3     4      5 ...
+ *     rest                 -   -   5 s   20 s   60 s        any answer ends it
  *
  *   R1 the key's watch rests only after a failure of its own, and for ten seconds at most.
  *   R2 a kind of call that keeps failing while others are answered rests alone.
@@ -21,7 +21,7 @@
 #define REST_WATCH_MS 10000
 
 enum rest_failure {
-    REST_NO_REPLY, /* the connection broke or timed out, as when a node restarts */
+    REST_NO_REPLY, /* the connection broke or timed out, as when a node restarts: 3 s at most */
     REST_ERROR,
     REST_LATER,
 };

@@ -251,7 +251,7 @@ static void write_call(const struct rpc *rpc, struct call *call, const char *nam
     if (rpc->allows_large_blocks && strcmp(name, "block") == 0)
         call->limit.memory_max = LARGE_BLOCK_MEMORY;
     call->kind = kind_of(method, params);
-    call->subject = spare_read_subject(method, params);
+    call->subject = spare_read_subject(name, params);
     free(call->method);
     free(call->body);
     call->method = strdup(method);

@@ -7,7 +7,8 @@
 
 #define SHARED_MS 20000
 #define SHARED_BYTES ((size_t)1 << 20) /* of all texts; their trees take a few times as much */
-#define HEAD_AGE_MAX_MS 2500
+#define HEAD_AGE_MAX_MS 2900
+#define HEAD_AGE_BLOCKS 6
 #define SHOWN_MS 30000
 #define LAG_TRIES 4
 #define LAG_FIRST_MS 500 /* doubles with each try */
@@ -24,10 +25,10 @@ void rpc_let_watch_try(struct rpc *rpc)
         rpc->endpoints[i].rest.watch_failed_ms = 0;
 }
 
-/* It stays below five blocks, after which a source counts as behind (coord/source.h). */
+/* It stays well below five seconds, after which a source can count as behind (coord/source.h). */
 int64_t rpc_choose_head_age_ms(int64_t pace_ms)
 {
-    int64_t age_ms = pace_ms * 9 / 2;
+    int64_t age_ms = HEAD_AGE_BLOCKS * pace_ms;
     return age_ms < HEAD_AGE_MAX_MS ? age_ms : HEAD_AGE_MAX_MS;
 }
 
@@ -52,6 +53,8 @@ struct subject spare_read_subject(const char *method, const json_t *params)
         subject.kind = SUBJECT_COMMIT;
     else if (strcmp(method, "validators") == 0 && subject.height > 0)
         subject.kind = SUBJECT_VALIDATORS;
+    else if (strcmp(method, RPC_BLOCK_WITHOUT_TXS) == 0 && subject.height > 0)
+        subject.kind = SUBJECT_BARE_BLOCK;
     return subject;
 }
 

@@ -8,8 +8,9 @@
  *     it rests (rest.h)                 RPC_FAILED, with its latest error
  *     otherwise                         the call is sent, that of the key's watch first
  *
- * Commits and pages of validators are shared, and only as the answer of the provider that gave
- * them. Nothing is believed here: each caller verifies a result as if it had come for it alone.
+ * Commits, blocks without transactions and pages of validators are shared, and only as the answer
+ * of the provider that gave them. Nothing is believed here: each caller verifies a result as if it
+ * had come for it alone.
  *
  * The nodes behind one address can be a few blocks apart. If one has not reached a height that the
  * provider has shown, the call is repeated for some seconds. */
