@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "node/agent/backups.h"
 #include "node/agent/internal.h"
 #include "node/status/planned.h"
 #include "node/agent/page.h"
@@ -10,6 +11,8 @@
 #include "node/guard/guard.h"
 #include "node/state/permit.h"
 #include "node/status/alarm.h"
+#include "node/status/draw_wait.h"
+#include "node/feed/past.h"
 
 #define CLOCK_MAX_MS 300000 /* what our clock and the chain's may differ by */
 #define PROGRESS_BLOCKS 1000
@@ -123,6 +126,20 @@ void agent_offer_permit(struct agent *agent)
     agent_event(agent, &(struct coord_event){.kind = EVENT_PERMIT});
 }
 
+/* In the open draw only a boundary brings a permit, and that lasts for a quarter of 4 s or more. */
+static int64_t choose_poll_ms(const struct agent *agent)
+{
+    struct boundary latest;
+    if (!agent->turn.hasty)
+        return AGENT_IDLE_POLL_MS;
+    if (!draw_wait_is_queued(agent))
+        return AGENT_TURN_POLL_MS;
+    bool is_boundary_far = boundaries_latest(agent->follow.boundaries, &latest) &&
+                           view_head(agent_view(agent)).n + latest.terms->quarter <
+                               boundaries_first(agent->follow.boundaries).n;
+    return is_boundary_far ? AGENT_IDLE_POLL_MS : AGENT_BOUNDARY_POLL_MS;
+}
+
 static void on_block(void *owner, const struct feed *feed, struct height height)
 {
     struct agent *agent = owner;
@@ -145,6 +162,12 @@ static void on_block(void *owner, const struct feed *feed, struct height height)
     if (height.n >= coord_deadline(&agent->core, agent_view(agent)).block.n)
         agent_show_head(agent);
     agent_offer_permit(agent);
+    if (draw_wait_is_queued(agent)) {
+        draw_wait_take_block(agent);
+        feed_pace(agent->feed, choose_poll_ms(agent));
+        if (!permit_has_no_recent_misses(agent))
+            feed_want_past(agent->feed); /* only the past can show that it is not rested */
+    }
     agent_changed(agent);
 }
 
@@ -405,6 +428,11 @@ void agent_blocks_beat(struct agent *agent)
         suspend(agent);
         agent_blocks_again(agent);
     }
+    if (!draw_wait_is_queued(agent))
+        agent->turn.draw_wait = (struct draw_wait){.held_ms = 0};
+    if (agent->feed && agent->follow.ready && agent->follow.boundaries)
+        feed_pace(agent->feed, choose_poll_ms(agent));
+    agent_poll_backups(agent);
     look_at_records(agent);
     look_at_charter(agent);
 }

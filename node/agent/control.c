@@ -95,6 +95,7 @@ void agent_control_stop(struct agent *agent)
         return;
     agent_wait_end(agent);
     backup_run_stop(&agent->desk->measuring);
+    backup_run_stop(&agent->node.held_room.run);
     backup_run_await_stopped();
     wake_destroy(&agent->desk->naming);
     control_destroy(&agent->desk->control);

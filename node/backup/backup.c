@@ -243,7 +243,8 @@ static struct tree_copy copy_of(const struct backup *backup, int from, int to)
                               .without = backup_left_out,
                               .progress = backup->progress,
                               .owner = backup->owner,
-                              .links = place_links};
+                              .links = place_links,
+                              .only_links = backup->only_links};
 }
 
 /* Copies all of `from` into the new folder PART, which says from the beginning whose it is, and returns that open and in use. What is there
@@ -256,7 +257,8 @@ static int copy_into(const struct backup *backup, int from, int beside, const ch
     int OPENED made = marked_create(beside, part, version, backup->data, fault);
     int to = made < 0 ? -1 : backup_open_in_use(beside, part, fault);
     const struct tree_copy copy = copy_of(backup, from, to);
-    if (to < 0 || (tree_copy(&copy, fault) && outside_copy_parts(backup, version, to, fault)))
+    if (to < 0 || (tree_copy(&copy, fault) &&
+                   (backup->only_links || outside_copy_parts(backup, version, to, fault))))
         return to;
     part_remove(backup, beside, part);
     disk_close(&to);
@@ -285,7 +287,8 @@ static int finish(const struct backup *backup, int data, int beside, const char 
         strcmp(note.data, backup->data) != 0)
         return -1;
     int to = backup_open_in_use(beside, ahead, NULL);
-    const struct tree_copy copy = copy_of(backup, data, to);
+    struct tree_copy copy = copy_of(backup, data, to);
+    copy.is_update = true;
     bool is_taken = to >= 0 && marked_rename(beside, ahead, part);
     if (is_taken && places_check(backup->tree.home, backup->data, NULL) && tree_copy(&copy, NULL) &&
         outside_copy_parts(backup, version, to, NULL))

@@ -49,6 +49,7 @@ struct backup {
     const char *spared; /* a backup that a version on trial needs; may be NULL */
     bool
         precedes_patch; /* the agent makes it for a change: what ran is its copy of the version's folder, whatever is there now */
+    bool only_links;    /* for backup_ahead(), long before the stop: it takes no room */
     struct backup_node node;
     bool adopts_node; /* the driver takes over a node that a different agent has started */
     bool plain;       /* another driver than process: no version of a tree belongs to the data */
@@ -118,5 +119,8 @@ bool backup_is_full(const char *folder);
  * What stood in data/ before one was put back counts as one. When there is nothing of that to remove, and the disk that they share with
  * the data is full, one goes all the same. What a killed process has left goes first. */
 MUST_CHECK bool backup_tidy(const struct backup *backup, uint32_t count, struct fault *fault);
+
+/* Returns whether backup_tidy() with this count would remove a backup or replaced data. */
+bool backup_has_surplus(const struct backup *backup, uint32_t count);
 
 #endif

@@ -18,6 +18,8 @@
 #include "node/base/file.h"
 #include "node/base/marked.h"
 #include "node/backup/facts.h"
+#include "node/backup/folder.h"
+#include "node/backup/held_room.h"
 #include "node/backup/outside.h"
 #include "node/backup/config_copy.h"
 #include "node/home/places.h"
@@ -211,7 +213,13 @@ static bool work(struct backup_run *run, struct fault *fault)
         return backup_look(&run->backup, fault);
     case BACKUP_MEASURE:
         return backup_measure(&run->backup, run->text, sizeof run->text, fault);
+    case BACKUP_WEIGH:
+        held_room_describe(&run->backup, run->config.disk, run->text, sizeof run->text);
+        return true;
+    case BACKUP_DROP_AHEAD:
+        return backup_remove_early_copies(&run->backup, fault);
     case BACKUP_AHEAD:
+        run->backup.only_links = run->config.precedes_patch;
         return backup_ahead(&run->backup, run->name, fault);
     case BACKUP_MAKE:
         return keep_previous(run, fault);
@@ -231,8 +239,8 @@ static void *thread(void *context)
 {
     struct backup_run *run = context;
     struct fault fault;
-    bool writes =
-        run->work != BACKUP_LOOK && run->work != BACKUP_MEASURE && run->work != BACKUP_TIDY;
+    bool writes = run->work != BACKUP_LOOK && run->work != BACKUP_MEASURE &&
+                  run->work != BACKUP_WEIGH && run->work != BACKUP_TIDY;
     if (writes)
         pthread_mutex_lock(&writing);
     run->ok = work(run, &fault);

@@ -15,7 +15,9 @@
 enum backup_work {
     BACKUP_LOOK,
     BACKUP_MEASURE, /* the same, and its text says how much room is needed */
+    BACKUP_WEIGH,   /* its text is that of held_room.h */
     BACKUP_AHEAD,
+    BACKUP_DROP_AHEAD,
     BACKUP_MAKE, /* keeps what a rollback needs: the data, the settings and the version's folder */
     BACKUP_RESTORE, /* the rollback */
     BACKUP_TIDY,
@@ -37,6 +39,7 @@ struct backup_run_config {
     const char *version;   /* of cosmovisor's tree, that returns; NULL: none */
     struct backup_node node;
     enum backup_sacrifice sacrifice; /* for BACKUP_TIDY */
+    dev_t disk;                      /* for BACKUP_WEIGH */
     bool precedes_patch;             /* as in struct backup */
     bool is_only_if_changed; /* the data are restored only if they have changed since the backup */
 };

@@ -1,2 +1,121 @@
-/* Adds up the room of backups and unused versions. */
-#include <stdint.h>
+/* Adds up the room of backups and unused versions, and says how to free it (held_room.h). */
+#include "node/backup/held_room.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "node/backup/folder.h"
+#include "node/backup/tree_compare.h"
+#include "node/base/disk.h"
+#include "node/base/shell.h"
+#include "proto/base/shown.h"
+
+#define MB UINT64_C(1000000)
+
+struct room {
+    dev_t disk;
+    uint64_t bytes;
+    /* The oldest folder that holds a megabyte or more, and is of use to name. */
+    char oldest[PATH_MAX];
+    time_t oldest_s;
+};
+
+/* Adds a folder that is on the disk and is not `source` itself, without what it shares with that. */
+static void add_folder(struct room *room, const char *path, const char *source, bool can_be_named)
+{
+    struct stat about, original;
+    if (lstat(path, &about) != 0 || !S_ISDIR(about.st_mode) || about.st_dev != room->disk ||
+        stat(source, &original) != 0 ||
+        (about.st_dev == original.st_dev && about.st_ino == original.st_ino))
+        return;
+    uint64_t bytes = tree_count_held_bytes(&(struct tree_part){.path = path}, source);
+    room->bytes += bytes;
+    if (can_be_named && bytes >= MB && (!*room->oldest || about.st_mtime < room->oldest_s)) {
+        text_fit(room->oldest, sizeof room->oldest, "%s", path);
+        room->oldest_s = about.st_mtime;
+    }
+}
+
+/* The backups that cosmovisor or a person has named count too. */
+static bool is_copy_of_data(const char *name)
+{
+    return backup_name_check(name, NULL) || backup_is_replaced_name(name);
+}
+
+static void add_backups(struct room *room, const struct backup *backup, const char *folder)
+{
+    char(*names)[BACKUP_NAME_MAX] = NULL, path[PATH_MAX];
+    size_t count = 0;
+    (void)!backup_names_find(backup, folder, is_copy_of_data, &names, &count, NULL);
+    for (size_t i = 0; i < count; i++)
+        add_folder(room, text_fit(path, sizeof path, "%s/%s", folder, names[i]), backup->data,
+                   true);
+    free(names);
+}
+
+/* Of the versions, only those of past upgrades are named, which have the plan in their folder. Any
+ * other can be prepared for the future, and the first one marks the tree. */
+static void add_versions(struct room *room, const char *home)
+{
+    char current[PATH_MAX], upgrades[PATH_MAX], path[PATH_MAX], plan[PATH_MAX];
+    struct stat about;
+    text_fit(current, sizeof current, "%s/cosmovisor/current", home);
+    text_fit(upgrades, sizeof upgrades, "%s/cosmovisor/upgrades", home);
+    add_folder(room, text_fit(path, sizeof path, "%s/cosmovisor/" COSMOVISOR_GENESIS, home),
+               current, false);
+    int OPENED folder = disk_folder(upgrades, NULL);
+    DIR *LISTED list = disk_list(folder);
+    for (const char *name; (name = disk_next(list)) != NULL;) {
+        text_fit(path, sizeof path, "%s/%s", upgrades, name);
+        text_fit(plan, sizeof plan, "%s/upgrade-info.json", path);
+        add_folder(room, path, current, stat(plan, &about) == 0);
+    }
+}
+
+static void describe_backups(const struct backup *backup, dev_t disk, char *text, size_t size)
+{
+    struct room room = {.disk = disk};
+    char above[COSMOVISOR_PATH_MAX], word[SHELL_TEXT_MAX];
+    struct stat about;
+    add_backups(&room, backup, backup->folder);
+    backup_find_above(backup, above);
+    if (strcmp(above, backup->folder) != 0)
+        add_backups(&room, backup, above);
+    if (!*room.oldest)
+        return;
+    if (stat(backup->folder, &about) == 0 && about.st_dev == disk && backup_has_surplus(backup, 1))
+        text_fit(text, size,
+                 ". The node's backups hold %" PRIu64
+                 " MB there: if no rollback needs the older ones, "
+                 "`stagger backup tidy --process-backups 1` removes them",
+                 room.bytes / MB);
+    else
+        text_fit(text, size,
+                 ". The node's backups hold %" PRIu64 " MB there: if no rollback needs the oldest, "
+                 "`rm -r %s` removes it",
+                 room.bytes / MB, shell_quote_word(room.oldest, word));
+}
+
+static void describe_versions(const char *home, dev_t disk, char *text, size_t size)
+{
+    struct room room = {.disk = disk};
+    char word[SHELL_TEXT_MAX];
+    add_versions(&room, home);
+    if (!*room.oldest)
+        text_fit(room.oldest, sizeof room.oldest, "%s/cosmovisor/upgrades/NAME", home);
+    if (room.bytes >= MB)
+        text_fit(text, size,
+                 ". The versions that do not run hold %" PRIu64 " MB: remove an old one that no "
+                 "rollback needs, as with `rm -r %s`",
+                 room.bytes / MB, shell_quote_word(room.oldest, word));
+}
+
+void held_room_describe(const struct backup *backup, dev_t disk, char *text, size_t size)
+{
+    *text = '\0';
+    if (*backup->data)
+        describe_backups(backup, disk, text, size);
+    describe_versions(backup->tree.home, disk, text + strlen(text), size - strlen(text));
+}

@@ -141,6 +141,22 @@ static bool tidy_folder(const struct backup *backup, const char *path, uint32_t 
     return good;
 }
 
+bool backup_has_surplus(const struct backup *backup, uint32_t count)
+{
+    int OPENED folder = disk_folder(backup->folder, NULL);
+    struct copies copies = {.backup = backup, .path = backup->folder, .folder = folder};
+    bool has_surplus = false;
+    if (folder < 0 || swap_has_record(backup->tree.home))
+        return false;
+    (void)!backup_names_find(backup, backup->folder, backup_is_copy_name, &copies.names,
+                             &copies.count, NULL);
+    filter_own_copies(&copies);
+    for (size_t i = 0; i + count < copies.count; i++)
+        has_surplus |= !must_keep_backup(&copies, copies.names[i]);
+    free(copies.names);
+    return has_surplus;
+}
+
 struct tidying {
     const struct backup *backup;
     uint32_t count;

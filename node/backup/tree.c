@@ -19,6 +19,7 @@
 
 #include "node/base/disk.h"
 #include "node/backup/copy.h"
+#include "node/backup/tree_changes.h"
 #include "node/base/marked.h"
 #include "node/base/file.h"
 
@@ -37,6 +38,7 @@ struct copying {
     struct copy files;
     uint64_t done, all; /* bytes to be copied one by one */
     uint32_t depth;
+    struct tree_changes *changes; /* of an update */
 };
 
 /* --- names --- */
@@ -145,6 +147,32 @@ static bool each_entry(void *owner, int from, int to, visit_entry *visit, struct
     return errno == 0 || fault_set(fault, "cannot be read: %s", strerror(errno));
 }
 
+/* Returns how a folder differs from its earlier copy, or NULL if all of it has to be looked at. */
+static const struct tree_changes *find_changes(struct copying *c, int from, int to)
+{
+    return c->copy->is_update && c->linkable && to >= 0 ? tree_changes_find(&c->changes, from, to)
+                                                        : NULL;
+}
+
+/* Does what each_entry() does with a listing, but leaves out the hard links that can stay. */
+static bool each_changed_entry(struct copying *c, const struct tree_listing *listing, int from,
+                               int to, visit_entry *visit)
+{
+    uint64_t newest = 0, number;
+    for (size_t i = 0; i < listing->count; i++) {
+        const struct tree_entry *entry = &listing->entries[i];
+        if (!entry->is_shared && numbered(entry->name, ".log", &number) && number > newest)
+            newest = number;
+    }
+    for (size_t i = 0; i < listing->count; i++) {
+        const struct tree_entry *entry = &listing->entries[i];
+        if (!(entry->is_shared && is_never_changed(c, entry->name, newest)) &&
+            !visit(c, from, to, entry->name, newest))
+            return fault_within(c->fault, entry->name);
+    }
+    return true;
+}
+
 static bool each_top_entry(struct copying *c, int to, visit_entry *visit)
 {
     const struct tree_copy *copy = c->copy;
@@ -230,14 +258,22 @@ static void clones_probe(struct copying *c, int from, const char *name)
 
 static visit_entry look;
 
-static bool look_into(struct copying *c, int from, const char *name)
+static bool look_at_entries(struct copying *c, int from, int to)
 {
+    const struct tree_changes *changes = find_changes(c, from, to);
+    return changes ? each_changed_entry(c, &changes->source, from, to, look)
+                   : each_entry(c, from, to, look, c->fault);
+}
+
+static bool look_into(struct copying *c, int from, int to, const char *name)
+{
+    int OPENED earlier = to < 0 ? -1 : folder_at(to, name);
     int OPENED folder = folder_at(from, name);
     if (folder < 0)
         return errno == ENOENT || fault_set(c->fault, "cannot be opened: %s", strerror(errno));
     if (c->depth++ == 0)
         c->in_snapshots = strcmp(name, SNAPSHOTS) == 0;
-    bool good = c->depth <= DEPTH_MAX ? each_entry(c, folder, -1, look, c->fault)
+    bool good = c->depth <= DEPTH_MAX ? look_at_entries(c, folder, earlier)
                                       : fault_set(c->fault, "lies too deep");
     c->in_snapshots &= --c->depth > 0;
     return good;
@@ -249,7 +285,6 @@ static bool look(void *owner, int from, int to, const char *name, uint64_t newes
     struct copying *c = owner;
     struct stat about;
     char text[PATH_MAX];
-    (void)to;
     if (is_left_out(c, name))
         return true;
     if (fstatat(from, name, &about, AT_SYMLINK_NOFOLLOW) != 0)
@@ -258,13 +293,13 @@ static bool look(void *owner, int from, int to, const char *name, uint64_t newes
         return fault_set(c->fault, "is a symbolic link: a backup would not contain the files to "
                                    "which it points; put the files themselves there");
     if (S_ISDIR(about.st_mode))
-        return look_into(c, from, name);
+        return look_into(c, from, to, name);
     if (S_ISREG(about.st_mode) && faccessat(from, name, R_OK, AT_EACCESS) != 0 && errno == EACCES)
         return fault_set(c->fault,
                          "cannot be read by this agent; give it to the node's user, or remove it");
     if (S_ISREG(about.st_mode) && !c->probed && about.st_size > 0)
         clones_probe(c, from, name);
-    if (S_ISREG(about.st_mode) &&
+    if (S_ISREG(about.st_mode) && !c->copy->only_links &&
         !(c->linkable && about.st_dev == c->device && is_never_changed(c, name, newest)))
         c->all += (uint64_t)about.st_blocks * 512;
     return true;
@@ -289,8 +324,18 @@ static visit_entry entry_copy, entry_gone;
 /* What an earlier copy has and the source has not is removed. */
 static bool entries_copy(struct copying *c, int in, int out, bool earlier)
 {
-    return each_entry(c, in, out, entry_copy, c->fault) &&
-           (!earlier || each_entry(c, out, in, entry_gone, c->fault));
+    const struct tree_changes *changes = earlier ? find_changes(c, in, out) : NULL;
+    if (!changes)
+        return each_entry(c, in, out, entry_copy, c->fault) &&
+               (!earlier || each_entry(c, out, in, entry_gone, c->fault));
+    if (!each_changed_entry(c, &changes->source, in, out, entry_copy))
+        return false;
+    for (size_t i = 0; i < changes->copy.count; i++) {
+        const struct tree_entry *entry = &changes->copy.entries[i];
+        if (!entry->is_shared && !entry_gone(c, out, in, entry->name, 0))
+            return fault_within(c->fault, entry->name);
+    }
+    return true;
 }
 
 static bool folder_fill(struct copying *c, int in, int out, bool earlier)
@@ -338,6 +383,8 @@ static bool entry_copy(void *owner, int from, int to, const char *name, uint64_t
         return true;
     if (can_link && link_file(c, from, to, name))
         return copy_note_link(&c->files, to, name, c->fault);
+    if (c->copy->only_links)
+        return true;
     const struct timespec times[] = {about.st_atim, about.st_mtim};
     return copy_file(&c->files, from, to, name, c->fault) &&
            (!c->copy->is_exact || utimensat(to, name, times, AT_SYMLINK_NOFOLLOW) == 0 ||
@@ -376,7 +423,7 @@ static bool begin(struct copying *c, const struct tree_copy *copy, struct stat *
     c->device = to.st_dev;
     c->linkable =
         from->st_dev == to.st_dev && disk_mount_id(copy->from, "") == disk_mount_id(copy->to, "");
-    return each_top_entry(c, -1, look);
+    return each_top_entry(c, copy->is_update ? copy->to : -1, look);
 }
 
 bool tree_look(const struct tree_copy *copy, struct fault *fault)
@@ -407,5 +454,6 @@ bool tree_copy(const struct tree_copy *copy, struct fault *fault)
         (copy_rights(copy->to, &from, &changed) || fault_set(fault, "%s", strerror(errno))) &&
         all_sync(&c);
     copy_close(&c.files);
+    tree_changes_free(&c.changes);
     return good;
 }

@@ -43,6 +43,10 @@ struct tree_copy {
     bool shares_all; /* nothing is ever changed in place, so every file can be a hard link */
     /* The node cannot run without this copy, so only TREE_TIGHT_BYTES have to stay free, and none if no byte is copied. */
     bool is_tight;
+    bool only_links; /* no byte is copied: files that cannot be hard links are left out */
+    /* `to` holds an earlier copy and nobody works in `from`, so each folder is listed only once, and
+     * the hard links that are there already are not looked at. */
+    bool is_update;
 };
 
 /* Opens TREE_STORE in a folder, and creates it for the folder's owner if it is missing. Returns -1 with a fault. */

@@ -279,6 +279,32 @@ uint64_t tree_freed_bytes(const struct tree_part *part)
     return bytes;
 }
 
+struct holding {
+    int source;
+    uint64_t bytes;
+};
+
+static bool add_held_bytes(void *owner, const struct entry *entry)
+{
+    struct holding *holding = owner;
+    struct stat original;
+    uint32_t links = entry->about.stx_nlink;
+    if (links <= 1)
+        holding->bytes += entry->about.stx_blocks * BLOCK_BYTES;
+    else if (fstatat(holding->source, entry->path, &original, AT_SYMLINK_NOFOLLOW) != 0 ||
+             original.st_ino != entry->about.stx_ino)
+        holding->bytes += entry->about.stx_blocks * BLOCK_BYTES / links;
+    return true;
+}
+
+uint64_t tree_count_held_bytes(const struct tree_part *part, const char *source)
+{
+    int OPENED folder = disk_folder(source, NULL);
+    struct holding holding = {.source = folder};
+    (void)visit_files_recursively(part, add_held_bytes, &holding);
+    return holding.bytes;
+}
+
 /* --- changes --- */
 
 struct change_search {

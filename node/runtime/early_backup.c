@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define RENEW_MS 3600000
+
 /* Forgets the backup's name and reports why, if the early copy has failed. */
 static void on_copied(void *owner, bool ok, const char *text)
 {
@@ -23,16 +25,45 @@ void early_backup_start(struct early_backup *early, struct runtime *runtime, zlo
         return;
     early_backup_cancel(early);
     early->runtime = runtime;
+    early->patch_ms = 0;
     snprintf(early->target, sizeof early->target, "%s", target);
     backup_name(last, early->name);
     if (!backup_run(&early->run, &config, BACKUP_AHEAD, early->name, &fault))
         on_copied(early, false, fault.text);
 }
 
+/* A failure is not reported: the backup after the stop makes up for it, or says why it cannot. */
+void early_backup_start_for_patch(struct early_backup *early, zloop_t *loop,
+                                  const struct settings *settings, const char *last)
+{
+    const struct backup_run_config config = {
+        .loop = loop, .settings = settings, .precedes_patch = true};
+    if (*early->target || early->run ||
+        (early->patch_ms != 0 && zclock_mono() - early->patch_ms < RENEW_MS))
+        return;
+    early->patch_ms = zclock_mono();
+    backup_name(last, early->name);
+    (void)!backup_run(&early->run, &config, BACKUP_AHEAD, early->name, NULL);
+}
+
+void early_backup_drop_for_patch(struct early_backup *early, zloop_t *loop,
+                                 const struct settings *settings)
+{
+    const struct backup_run_config config = {.loop = loop, .settings = settings};
+    if (early->patch_ms == 0)
+        return;
+    early_backup_cancel(early);
+    early->patch_ms = 0;
+    early->name[0] = '\0';
+    (void)!backup_run(&early->run, &config, BACKUP_DROP_AHEAD, NULL, NULL);
+}
+
 void early_backup_take_name(struct early_backup *early, const char *last,
                             char name[BACKUP_NAME_MAX])
 {
-    early_backup_cancel(early);
+    if (early->patch_ms == 0)
+        early_backup_cancel(early);
+    early->patch_ms = 0;
     if (*early->name)
         memcpy(name, early->name, BACKUP_NAME_MAX);
     else

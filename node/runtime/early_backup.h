@@ -1,6 +1,7 @@
 /* Starts the next backup while the node still runs, to shorten the time for which others wait while it is down.
  *
  *     some blocks before   early_backup_start() --> thread: backup_ahead()
+ *     a patch waits        early_backup_start_for_patch(), the same with hard links alone
  *     the node is down     early_backup_take_name() --> backup_make() of that name
  */
 #ifndef STAGGER_NODE_RUNTIME_EARLY_BACKUP_H
@@ -14,6 +15,7 @@ struct early_backup {
     struct backup_run *run;
     char target[RUNTIME_TARGET_MAX]; /* the version that the backup precedes; "" for none */
     char name[BACKUP_NAME_MAX];      /* "" while there is none */
+    int64_t patch_ms; /* zclock_mono() when it was begun for a patch; 0: it was not */
 };
 
 /* Starts copying the running node's data on a thread, before the version `target` is installed.
@@ -22,12 +24,29 @@ struct early_backup {
 void early_backup_start(struct early_backup *early, struct runtime *runtime, zloop_t *loop,
                         const struct settings *settings, const char *target, const char *last);
 
-/* Writes the name for the backup that is made now: that of the early copy if it has finished, or
- * else a new one after `last`. Cancels a copy in progress, and resets `early`. */
+/* Does the same for a patch, unless an upgrade has begun a copy. A turn can be hours away, and links
+ * keep the tables that the node removes, so the copy is made again each hour. */
+void early_backup_start_for_patch(struct early_backup *early, zloop_t *loop,
+                                  const struct settings *settings, const char *last);
+
+/* Removes the copy that was begun for a patch, if there is one. */
+void early_backup_drop_for_patch(struct early_backup *early, zloop_t *loop,
+                                 const struct settings *settings);
+
+/* Writes the name for the backup that is made now: that of the early copy, or else a new one after
+ * `last`. It resets `early`. An upgrade's copy that is still in progress is cancelled. A patch's
+ * continues, since the backup would have to make the same links. */
 void early_backup_take_name(struct early_backup *early, const char *last,
                             char name[BACKUP_NAME_MAX]);
 
 /* Cancels a copy that is in progress. */
 void early_backup_cancel(struct early_backup *early);
+
+/* --- rollback.c --- */
+
+/* Begins the backup for the runtime's target while its request waits, if that is a new version. */
+void runtime_begin_patch_backup(struct runtime *runtime);
+/* Removes what that has made, unless a backup has used it. */
+void runtime_drop_patch_backup(struct runtime *runtime);
 
 #endif

@@ -364,6 +364,20 @@ void runtime_ahead(struct runtime *runtime, const char *target)
                            runtime->config.settings, target, runtime->rollback->last);
 }
 
+void runtime_begin_patch_backup(struct runtime *runtime)
+{
+    if (runtime->phase == PHASE_IDLE && needs_backup(runtime, runtime_target(runtime)))
+        early_backup_start_for_patch(&runtime->rollback->ahead, runtime->config.loop,
+                                     runtime->config.settings, runtime->rollback->last);
+}
+
+void runtime_drop_patch_backup(struct runtime *runtime)
+{
+    if (runtime->rollback)
+        early_backup_drop_for_patch(&runtime->rollback->ahead, runtime->config.loop,
+                                    runtime->config.settings);
+}
+
 /* --- before a version is installed --- */
 
 /* Appends a clause about the data to the text with which the step will end. */

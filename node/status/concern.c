@@ -8,6 +8,7 @@
 #include "node/base/json_value.h"
 #include "node/status/concern_stopped.h"
 #include "node/status/follower.h"
+#include "node/status/draw_wait.h"
 #include "node/status/status.h"
 #include "node/notify/brief.h"
 /* --- collecting --- */
@@ -44,6 +45,7 @@ struct concerns *concerns_collect(const struct agent *agent)
     concerns_check_agreed(agent, all);
     concerns_check_network(agent, all);
     concerns_check_group(agent, all);
+    concerns_check_draw(agent, all);
     concerns_check_outage(agent, all);
     concerns_check_proposals(agent, all);
     for (uint32_t i = 0; i < all->count; i++)

@@ -1,2 +1,185 @@
-/* Weighs the obstacles of a request in the open draw. */
-#include <stdint.h>
+/* Weighs the obstacles of a request in the open draw, and names the main one (draw_wait.h). */
+#include "node/status/draw_wait.h"
+
+#include <inttypes.h>
+
+#include "node/state/permit.h"
+#include "node/status/status.h"
+
+#define HELD_MS 1800000
+#define DRAW_WEIGHT 64 /* of the latest draw; each further one takes an eighth of it */
+#define FADING 8
+#define TELLING_WEIGHT 160 /* three draws in a row, or every third one */
+
+bool draw_wait_is_queued(const struct agent *agent)
+{
+    return agent->turn.started && agent->follow.boundaries && !agent_is_follower(agent) &&
+           agent->core.memory.state == COORD_WAITING;
+}
+
+/* --- weighing --- */
+
+/* Returns this host's clock minus the chain's. A header has the time of the previous block's votes. */
+static int64_t measure_clock_ms(const struct open_boundary *at, struct height head,
+                                struct instant now)
+{
+    int64_t block_ms = instant_since(at->time, at->begin) / at->quarter;
+    return instant_since(now, at->time) - (int64_t)(head.n - at->height.n + 1) * block_ms;
+}
+
+/* A node that has signed the latest commits does not lag, so blocks that seem old tell of its clock. */
+static enum draw_obstacle find_obstacle(const struct boundary *latest, enum open_reason reason,
+                                        struct height head, struct instant now)
+{
+    enum open_stop stop = open_may_stop(latest->terms, latest->at, head, now);
+    bool is_ahead = measure_clock_ms(latest->at, head, now) > 2 * latest->terms->quarter_ms;
+    if (reason == OPEN_SILENT || reason == OPEN_NOT_MEMBER)
+        return HELD_BY_UNSIGNED;
+    if (reason == OPEN_TOO_HEAVY)
+        return HELD_BY_HEAVY;
+    if (stop == OPEN_STOP_CLOCK || (stop == OPEN_STOP_STALE && is_ahead))
+        return HELD_BY_CLOCK;
+    if (reason == OPEN_OTHERS_AWAY)
+        return HELD_BY_AWAY;
+    if (reason == OPEN_TOO_FEW)
+        return HELD_BY_THIN;
+    if (stop == OPEN_STOP_LATE)
+        return HELD_BY_LATE;
+    return stop == OPEN_STOP ? HELD_BY_QUEUE : HELD_BY_PACE;
+}
+
+/* Keeps the figures that the obstacle's sentence needs. */
+static void keep_figures(struct draw_wait *wait, const struct boundary *latest,
+                         enum draw_obstacle obstacle, int64_t clock_ms)
+{
+    const struct open_draw *draw = latest->draw;
+    if (obstacle == HELD_BY_CLOCK)
+        wait->clock_ms = clock_ms;
+    if (obstacle == HELD_BY_THIN)
+        wait->signed_percent = 100 - 100 * (double)draw->lacking / (double)draw->total;
+    if (obstacle == HELD_BY_AWAY)
+        wait->away_percent = 100 * (double)draw->away / (double)draw->total;
+}
+
+/* Returns whether nothing but the draw keeps the request waiting. */
+static bool is_held_by_draw(const struct agent *agent)
+{
+    return draw_wait_is_queued(agent) && agent_is_ready(agent) &&
+           !agent->turn.policy.group_withholds &&
+           coord_may_stop(&agent->core, agent_view(agent)) == REASON_NONE &&
+           !permit_check_duration(agent, agent->core.memory.expected_ms).code;
+}
+
+void draw_wait_take_block(struct agent *agent)
+{
+    struct draw_wait *wait = &agent->turn.draw_wait;
+    struct boundary latest;
+    int64_t before_ms = wait->block_ms;
+    wait->block_ms = is_held_by_draw(agent) ? zclock_mono() : 0;
+    if (wait->block_ms == 0)
+        return;
+    if (before_ms != 0 && wait->block_ms - before_ms < HELD_MS / 2) /* a halt is not the draw */
+        wait->held_ms += wait->block_ms - before_ms;
+    if (!boundaries_latest(agent->follow.boundaries, &latest) ||
+        latest.at->height.n == wait->weighed.n)
+        return;
+    const struct height head = view_head(agent_view(agent));
+    uint32_t member = boundary_member(&latest, agent->self.validator);
+    enum open_reason reason = open_answer(latest.draw, latest.at, member, true).reason;
+    enum draw_obstacle obstacle = find_obstacle(&latest, reason, head, agent_now());
+    for (uint32_t i = 0; i < HELD_BY_COUNT; i++)
+        wait->weights[i] -= wait->weights[i] / FADING;
+    if (obstacle != HELD_BY_CLOCK && obstacle != HELD_BY_LATE && obstacle != HELD_BY_UNSIGNED)
+        wait->weights[HELD_BY_CLOCK] /= 2; /* it has been set, or is only just wrong */
+    wait->weights[obstacle] += DRAW_WEIGHT;
+    wait->weighed = latest.at->height;
+    keep_figures(wait, &latest, obstacle, measure_clock_ms(latest.at, head, agent_now()));
+}
+
+/* --- the warning --- */
+
+static enum draw_obstacle find_main_obstacle(const struct draw_wait *wait)
+{
+    enum draw_obstacle heaviest = HELD_BY_QUEUE + 1;
+    for (enum draw_obstacle one = heaviest; one < HELD_BY_COUNT; one++)
+        if (wait->weights[one] > wait->weights[heaviest])
+            heaviest = one;
+    return wait->weights[heaviest] >= TELLING_WEIGHT ? heaviest : HELD_BY_QUEUE;
+}
+
+static const char *describe_away(const struct draw_wait *wait, const struct open_boundary *at,
+                                 char text[FAULT_MAX])
+{
+    char known[INPUT_DURATION_MAX], doubt[FAULT_MAX] = "";
+    for (uint32_t i = 0; i < at->count && instant_since(at->time, at->since) < OPEN_TURN_MS; i++)
+        if (!at->members[i].live && at->members[i].seen.ms == at->since.ms)
+            text_fit(doubt, sizeof doubt, "; this node has the blocks of only %s to show that",
+                     concern_format_duration(instant_since(at->time, at->since), known));
+    return text_fit(
+        text, FAULT_MAX,
+        "validators with %.1f %% of the voting power are down, which leaves no room for "
+        "this one (`stagger chain validators` lists them). They count until they sign again, "
+        "are jailed, or have been down for two hours%s",
+        wait->away_percent, doubt);
+}
+
+static const char *describe_obstacle(const struct draw_wait *wait, const struct open_boundary *at,
+                                     char text[FAULT_MAX])
+{
+    char by[INPUT_DURATION_MAX];
+    switch (find_main_obstacle(wait)) {
+    case HELD_BY_CLOCK:
+        return text_fit(text, FAULT_MAX,
+                        "this host's clock is about %s %s the chain's, so no permit can be used; "
+                        "`timedatectl set-ntp true` or chrony corrects it",
+                        concern_format_duration(imaxabs(wait->clock_ms), by),
+                        wait->clock_ms < 0 ? "behind" : "ahead of");
+    case HELD_BY_AWAY:
+        return describe_away(wait, at, text);
+    case HELD_BY_THIN:
+        return text_fit(
+            text, FAULT_MAX,
+            "the chain's commits have the signatures of only %.0f %% of the voting power, "
+            "too close to two thirds for this turn and one more loss; the missing validators "
+            "are down, or their votes come too late",
+            wait->signed_percent);
+    case HELD_BY_HEAVY:
+        return "this validator has so much voting power that the chain would stop without it and one more";
+    case HELD_BY_UNSIGNED:
+        return "the commits that the draw counts often lack this validator's signature";
+    case HELD_BY_LATE:
+        return "the agent gets the blocks too late to use a permit, since the node answers slowly";
+    case HELD_BY_PACE:
+        return "the chain's blocks have changed their pace, which the draw follows every 256 blocks";
+    default:
+        return "others were ahead in each draw so far, which is chance and passes by itself";
+    }
+}
+
+static const char *advise_skipping_turn(const struct agent *agent)
+{
+    if (agent->core.memory.errand != ERRAND_REBOOT)
+        return "`stagger pause --force --reason urgent`";
+    return "the same command with --now, which takes no turn";
+}
+
+void concerns_check_draw(const struct agent *agent, struct concerns *all)
+{
+    const struct draw_wait *wait = &agent->turn.draw_wait;
+    char cause[FAULT_MAX], waited[INPUT_DURATION_MAX];
+    struct boundary latest;
+    bool is_clock = find_main_obstacle(wait) == HELD_BY_CLOCK;
+    bool is_due = wait->held_ms >= HELD_MS || (is_clock && agent->follow.clock_off_ms == 0);
+    if (!is_due || !is_held_by_draw(agent))
+        return;
+    const struct agent_permit permit = permit_decide(agent, agent->core.memory.expected_ms);
+    bool has_draw = boundaries_latest(agent->follow.boundaries, &latest);
+    struct concern *concern = concern_add(
+        all, MESSAGE_CARE, MESSAGE_WARNING, "draw", 0,
+        "the requested turn has not come in %s: %s. If the work cannot wait, choose a quiet moment for %s",
+        concern_format_duration(wait->held_ms, waited),
+        has_draw ? describe_obstacle(wait, latest.at, cause) : permit.why.sentence,
+        advise_skipping_turn(agent));
+    if (is_clock)
+        concern_set_remedy(agent, concern, SHELL_LINE("timedatectl", "set-ntp", "true"));
+}
