@@ -76,9 +76,6 @@ void agent_forget_files(struct agent *agent);
 #define AGENT_TURN_POLL_MS 50      /* while a block might need an immediate reaction */
 #define AGENT_BOUNDARY_POLL_MS 250 /* while a request waits, shortly before the open draw */
 
-/* Returns how often the own node is asked for its latest block. */
-int64_t agent_choose_poll_ms(const struct agent *agent);
-
 void agent_step(struct agent *agent, struct coord_event *event); /* after agent_event() */
 /* Passes the latest block to the core, if it has not seen it. */
 void agent_show_head(struct agent *agent);

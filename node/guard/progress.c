@@ -13,6 +13,7 @@
 #include "node/guard/witness.h"
 #include "node/home/places.h"
 #include "node/state/pace.h"
+#include "node/rpc/spare.h"
 #include "proto/base/input.h"
 
 #define AHEAD_BLOCKS 3
@@ -110,8 +111,10 @@ static bool takes_old_blocks(const struct agent *agent)
 static void request_other_heights(struct agent *agent)
 {
     struct guard_progress *progress = &agent->guard.progress;
-    bool is_fed = agent->follow.ready &&
-                  is_recent(agent->follow.block_seen_ms, compute_late_threshold_ms(agent));
+    /* Without the node, the feed reads a few blocks at a time. */
+    int64_t batch_ms = progress->answers ? 0 : rpc_choose_head_age_ms(agent_pace_ms(agent));
+    bool is_fed = agent->follow.ready && is_recent(agent->follow.block_seen_ms,
+                                                   compute_late_threshold_ms(agent) + batch_ms);
     progress->asked_ms = zclock_mono();
     if (is_fed && feed_head(agent->feed).n > progress->height)
         witness_record_height(&progress->others, feed_head(agent->feed).n);

@@ -2,6 +2,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "coord/source.h"
 #include "node/driver/remedy.h"
 #include "node/guard/evidence.h"
 #include "node/home/free_space.h"
@@ -23,6 +24,16 @@ static struct concern *add_minor_concern(struct concerns *all, const char *about
 static bool is_endpoint_absent(enum chain_verdict verdict)
 {
     return verdict == CHAIN_SILENT || verdict == CHAIN_LAGS;
+}
+
+/* Returns whether a provider lags by no more than the nodes behind one address usually differ. */
+static bool lags_as_usual(const struct chain_comparison *all, uint32_t endpoint)
+{
+    const struct chain_witness *one = &all->witnesses[endpoint];
+    if (endpoint == 0 || one->verdict != CHAIN_LAGS || all->best == RPC_ANY)
+        return false;
+    int64_t blocks = all->witnesses[all->best].status.latest_height - one->status.latest_height;
+    return blocks > 0 && blocks < SOURCE_BEHIND_BLOCKS;
 }
 
 /* Reports the warnings from the periodic comparison of endpoints. Whether the own node answers
@@ -51,7 +62,7 @@ static void check_endpoints(const struct agent *agent, struct concerns *all)
             continue; /* it may be of the chain that the upgrade begins */
         if (has_moved && strcmp(witness->status.chain_id, own->status.chain_id) == 0)
             continue; /* the node's concern says what to do, which is not to remove it */
-        if (endpoint == 0 && outdated)
+        if ((endpoint == 0 && outdated) || lags_as_usual(chain_comparison(agent->chain), endpoint))
             continue;
         struct concern *concern =
             concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, url, 0, "%s, %s, has a problem: %s",
@@ -124,13 +135,15 @@ static void check_free_space(const struct agent *agent, struct concerns *all)
         space.limit_percent >= (was_filling ? FREE_SPACE_RELIEF_PERCENT : 100) ||
         (!was_filling && is_reported_as_full(agent, all, &space)))
         return;
+    const struct held_room *held = &agent->node.held_room;
     const struct shell_line show = free_space_make_command(&space);
     concern_set_remedy(agent,
                        concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "disk", 0,
                                    "a disk is filling up: %s; make room (`%s`), since a node "
-                                   "crashes on a full disk",
+                                   "crashes on a full disk%s",
                                    free_space_describe(&space, figures),
-                                   shell_write_line(&show, line)),
+                                   shell_write_line(&show, line),
+                                   held->disk == space.device ? held->text : ""),
                        show);
 }
 
