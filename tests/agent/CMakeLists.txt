@@ -43,6 +43,12 @@ stagger_script(test_fault_recovery long 1800 TOOLS systemd_standin PROPERTIES CO
 stagger_script(test_fault_recovery_nodes long 1800 ON_CLOCK)
 stagger_script(test_fault_recovery_all sweep 3600 TOOLS systemd_standin)
 
+# --- a chain like a mainnet ---
+
+stagger_pytest(test_large_chain long 900 test_large_chain.py ON_CLOCK)
+stagger_pytest(test_large_turns long 1200 test_large_turns.py ON_CLOCK)
+stagger_script(test_week sweep 14400 ON_CLOCK)
+
 # --- upgrades ---
 
 stagger_pytest(test_infra_plan devnet 300 test_infra_plan.py ON_CLOCK)

@@ -10,6 +10,7 @@ SCRIPTS = {
     "test_fault_recovery": "tests.agent.fault_recovery --only driver 1",
     "test_fault_recovery_nodes": "tests.agent.fault_recovery --only node 1",
     "test_fault_recovery_all": "tests.agent.fault_recovery",
+    "test_week": "tests.agent.week",
 }
 
 

@@ -7,6 +7,7 @@ import socket
 import subprocess
 import tempfile
 import threading
+import time
 from collections.abc import Callable
 from pathlib import Path
 
@@ -74,6 +75,15 @@ def signer_refuses(world: World) -> Acts:
                 log.write('ERR failed signing vote err="refused" module=consensus\n')
     threading.Thread(target=log_errors, daemon=True).start()
     return {"check its signer before you stop": is_repaired.set}
+
+
+@scene("concerns_check_draw", says="the requested turn has not come", informs=True,
+       chains=("cosmos",))
+def turn_held_up(world: World) -> None:
+    """A restart has waited for half an hour on a chain that is too young for a draw."""
+    world.devnet("cosmos", 4, "--block-time", "5s")
+    world.ready(0, world.in_its_hands()).command("reboot")
+    time.sleep(1800)
 
 
 @scene("check_endpoints", "has a problem")
