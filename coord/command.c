@@ -13,7 +13,9 @@ static enum coord_reason take_errand(struct step *s, enum coord_errand errand, i
     bool replaces = change_is_useless(s), out = m->state == COORD_OFFLINE;
     if (out && !replaces)
         return REASON_BUSY;
-    if (out && errand == ERRAND_MAINTENANCE && m->errand == errand)
+    bool is_left_running =
+        coord_stops_node(s->c) && !silent_turns(s->c, s->view) && s->c->node.reachable;
+    if (out && errand == ERRAND_MAINTENANCE && m->errand == errand && !is_left_running)
         return REASON_NONE; /* it is paused already */
     if (errand == ERRAND_MAINTENANCE && m->errand != errand && m->state > COORD_OFFLINE &&
         s->c->policy->ends_return)

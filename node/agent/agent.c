@@ -11,6 +11,7 @@
 #include "node/state/damage.h"
 #include "node/state/permit.h"
 #include "node/agent/peers.h"
+#include "node/agent/precheck.h"
 #include "node/agent/role.h"
 #include "node/base/file.h"
 #include "node/base/json_value.h"
@@ -127,7 +128,8 @@ static void restart_for_signing(struct agent *agent)
 static bool withholds_turn(struct agent *agent)
 {
     return group_withholds_turn(agent) ||
-           (guard_bars_restart(agent) && agent->core.memory.errand != ERRAND_MAINTENANCE);
+           ((guard_bars_restart(agent) || agent->node.findings.holds_turn) &&
+            agent->core.memory.errand != ERRAND_MAINTENANCE);
 }
 
 /* Tells the core when that changes. A group's window is short, so a permit that the agent has is offered at once. */
@@ -162,6 +164,7 @@ static void on_beat(void *owner)
         guard_poll_progress(agent);
     agent_poll_key_mark(agent);
     agent_resume_key_releases(agent);
+    precheck_poll(agent);
     if (!agent->group) /* a group does this after each look at its members */
         update_withholding(agent);
     agent_role_poll(agent);
@@ -235,7 +238,7 @@ static void set_policy(struct agent *agent, const struct coord_policy *policy)
 {
     agent->turn.policy = *policy;
     agent->turn.policy.is_follower = agent_is_follower(agent);
-    agent->turn.policy.in_group = agent->group != NULL;
+    agent->turn.policy.in_group = agent->group || agent->turn.kept.stops_node;
     agent->turn.policy.group_withholds = withholds_turn(agent);
     if (alerts_block(agent->alerts))
         agent->turn.policy.hours_from_min = agent->turn.policy.hours_to_min = COORD_HOURS_NONE;

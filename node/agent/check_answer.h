@@ -16,4 +16,7 @@ struct agent;
 
 json_t *agent_answer_check(const struct agent *agent);
 
+/* The variables on which the checks depend, up to a NULL. The answer has them as "environment". */
+extern const char *const check_variables[];
+
 #endif

@@ -1,4 +1,4 @@
-/* Tries the node's files for `stagger check` (check_finding.h). A running node keeps what it has read, so a file that is closed,
+/* Tries the node's files (check_finding.h). A running node keeps what it has read, so a file that is closed,
  * missing or broken shows only at its next start: in a turn, or at an upgrade.
  *
  * A line says FAILED only if no node would start. A file that some nodes do without gets a warning. */
@@ -38,8 +38,10 @@
 #define TOML_BYTES_MAX ((size_t)4 << 20)
 #define KEY_BYTES_MAX 65536
 #define TAIL_BYTES 256
+#define QUICK_FILES 100
 #define USE_FOLDER (R_OK | W_OK | X_OK)
 #define PUT_BACK "put the right file back, then `stagger check`"
+#define NOT_JSON "the node would exit at its start: %s is empty or not valid JSON; %s"
 #define ASK_FOR_STATE "`stagger status` shows what to do; never put an older one back"
 #define NO_HOME                                                                                    \
     "not checked, as the node's home is not known: `stagger setup --process-home DIR` sets it"
@@ -68,7 +70,9 @@ struct file_trial {
     struct finding *finding;
     const char *home;
     struct rights_owner user;
-    bool is_in_container; /* an absolute path in its settings is not one of this host */
+    bool is_in_container;     /* an absolute path in its settings is not one of this host */
+    bool is_in_other_service; /* the node does not share the mounts of this process */
+    struct file_check how;
 };
 
 static const char *join_path(char path[PLACE_MAX], const char *folder, const char *name)
@@ -198,7 +202,7 @@ static bool try_path(const struct file_trial *trial, const char *path, int acces
     if (can_use_path(trial, path, access))
         return true;
     const int why = errno;
-    if (why == ENOENT)
+    if (why == ENOENT || (why == EROFS && trial->is_in_other_service))
         return false;
     const struct shell_line remedy = make_remedy(trial, path, access);
     finding_add(trial->finding, if_closed,
@@ -214,6 +218,8 @@ static bool report_if_missing(const struct file_trial *trial, const char *path,
 {
     if (disk_allows(path, F_OK) || errno != ENOENT)
         return false;
+    if (trial->is_in_other_service && !place_is_within(path, trial->home))
+        return true;
     if (trial->is_in_container && !place_is_within(path, trial->home))
         finding_add(trial->finding, RESULT_UNKNOWN,
                     "not checked, as this path is the container's: %s", text_brief(path).text);
@@ -240,9 +246,7 @@ static void try_json_file(const struct file_trial *trial, const char *path, cons
     }
     json_t *content = json_loadb(text, size, 0, NULL);
     if (!json_is_object(content))
-        finding_add(trial->finding, RESULT_FAILED,
-                    "the node would exit at its start: %s is empty or not valid JSON; %s",
-                    text_brief(path).text, advice);
+        finding_add(trial->finding, RESULT_FAILED, NOT_JSON, text_brief(path).text, advice);
     json_decref(content);
     OPENSSL_cleanse(text, size);
     free(text);
@@ -270,6 +274,32 @@ static void try_large_json_file(const struct file_trial *trial, const char *path
                     text_brief(path).text, advice);
 }
 
+/* Returns the first byte that is no blank, going by `step` from the offset `at`; or 0. */
+static char read_outer_byte(int file, off_t at, off_t step)
+{
+    char byte;
+    for (int i = 0; i < TAIL_BYTES && pread(file, &byte, 1, at + i * step) == 1; i++)
+        if (!isspace((unsigned char)byte))
+            return byte;
+    return '\0';
+}
+
+/* Tries a key file. The agent looks only at its braces, so that no secret gets into its memory. */
+static void try_key_file(const struct file_trial *trial, const char *path)
+{
+    struct stat about;
+    if (!trial->how.is_by_agent) {
+        try_json_file(trial, path, PUT_BACK);
+        return;
+    }
+    if (!try_path(trial, path, R_OK, RESULT_FAILED))
+        return;
+    int OPENED file = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    if (fstat(file, &about) == 0 && S_ISREG(about.st_mode) &&
+        (read_outer_byte(file, 0, 1) != '{' || read_outer_byte(file, about.st_size - 1, -1) != '}'))
+        finding_add(trial->finding, RESULT_FAILED, NOT_JSON, text_brief(path).text, PUT_BACK);
+}
+
 /* A node without a key file creates a key and its state. With a key file it reads both, even if a remote signer signs for it. */
 static void try_key_and_state(const struct file_trial *trial, const char *validator)
 {
@@ -283,7 +313,7 @@ static void try_key_and_state(const struct file_trial *trial, const char *valida
             rights_name_user(trial->user));
         return;
     }
-    try_json_file(trial, path, PUT_BACK);
+    try_key_file(trial, path);
     const struct signing_owner owner = signing_owner_read(trial->home);
     if (is_signer && *owner.key && strcasecmp(owner.key, validator) != 0)
         finding_add(trial->finding, RESULT_WARNING,
@@ -291,9 +321,13 @@ static void try_key_and_state(const struct file_trial *trial, const char *valida
                     "the right %s back, then `stagger check`",
                     validator, text_brief(path).text);
     place_signed(trial->home, path);
-    if (report_if_missing(trial, path, RESULT_FAILED, ASK_FOR_STATE))
+    if (report_if_missing(trial, path, trial->how.is_by_agent ? RESULT_OK : RESULT_FAILED,
+                          ASK_FOR_STATE))
         return;
-    try_json_file(trial, path, ASK_FOR_STATE);
+    if (trial->how.has_signing_copy)
+        (void)try_path(trial, path, R_OK, RESULT_FAILED);
+    else
+        try_json_file(trial, path, ASK_FOR_STATE);
     char *slash = strrchr(path, '/');
     if (is_signer && slash) { /* each signature replaces the file */
         slash[slash == path] = '\0';
@@ -313,8 +347,9 @@ static void try_database(const struct file_trial *trial, const char *folder)
         return;
     }
     DIR *LISTED list = try_path(trial, folder, USE_FOLDER, RESULT_FAILED) ? opendir(folder) : NULL;
-    for (const char *name;
-         trial->finding->result != RESULT_FAILED && (name = disk_next(list)) != NULL;) {
+    size_t left = trial->how.is_quick ? QUICK_FILES : SIZE_MAX;
+    for (const char *name; trial->finding->result != RESULT_FAILED && left-- > 0 &&
+                           (name = disk_next(list)) != NULL;) {
         const bool is_written =
             strcmp(name, "LOCK") == 0 || strcmp(name, "LOG") == 0 || strcmp(name, "wal") == 0;
         if (strcmp(name, "lost+found") != 0)
@@ -386,7 +421,7 @@ static void try_home(const struct file_trial *trial, const char *validator)
 }
 
 void check_node_files(struct finding *finding, const struct settings *settings,
-                      const char *validator)
+                      struct file_check how)
 {
     const char *home = place_home(settings);
     if (!home) {
@@ -396,7 +431,10 @@ void check_node_files(struct finding *finding, const struct settings *settings,
     const struct file_trial trial = {.finding = finding,
                                      .home = home,
                                      .user = find_node_user(settings, home),
-                                     .is_in_container = runtime_driver(settings)->takes_image};
+                                     .is_in_container = runtime_driver(settings)->takes_image,
+                                     .is_in_other_service =
+                                         how.is_by_agent && !runtime_driver(settings)->is_parent,
+                                     .how = how};
     char line[SHELL_TEXT_MAX];
     const struct shell_line show = SHELL_LINE("namei", "-l", home);
     if (trial.user.is_shut_out && starts_as_plain_user(settings, trial.user.uid))
@@ -406,7 +444,7 @@ void check_node_files(struct finding *finding, const struct settings *settings,
             rights_name_user(trial.user), text_brief(home).text, shell_write_line(&show, line));
     RIGHTS_OF(trial.user);
     if (geteuid() == trial.user.uid)
-        try_home(&trial, validator);
+        try_home(&trial, how.validator);
     else
         finding_add(
             finding, RESULT_UNKNOWN,
@@ -464,4 +502,35 @@ void check_node_toml(struct finding *finding, const struct settings *settings)
         finding_add(finding, RESULT_UNKNOWN,
                     "not checked, as the node's home has no config.toml: `stagger setup "
                     "--process-home DIR` sets a different home");
+}
+
+/* --- what can repair a finding --- */
+
+static bool does_unit_run_script(const char *name)
+{
+    RIGHTS_AS(0);
+    const struct host here = {.root_fd = -1};
+    struct unit unit;
+    char program[PATH_MAX], first[sizeof "#!/bin"] = "";
+    if (!name || !unit_read(&here, name, &unit))
+        return false;
+    const char *start = unit_value(&unit, "ExecStart");
+    snprintf(program, sizeof program, "%.*s", (int)strcspn(start, " "), start);
+    bool has_step_before = *unit_value(&unit, "ExecStartPre") != '\0';
+    unit_clear(&unit);
+    RIGHTS_FOR(program);
+    disk_read_first_line(program, first, sizeof first);
+    return has_step_before || fnmatch("*sh", program, 0) == 0 || strncmp(first, "#!", 2) == 0;
+}
+
+bool check_has_repairing_script(const struct settings *settings)
+{
+    const struct runtime_driver *driver = runtime_driver(settings);
+    for (enum setting hook = SETTING_HOOKS_PRE_STOP; hook <= SETTING_HOOKS_PRE_START; hook++)
+        if (settings_given(settings, hook) && hook != SETTING_HOOKS_PRE_EXPORT &&
+            hook != SETTING_HOOKS_POST_EXPORT)
+            return true;
+    return driver->runs_commands || (driver->reinit && settings_given(settings, driver->reinit)) ||
+           (driver->keeper == KEEPER_UNIT &&
+            does_unit_run_script(settings_text(settings, SETTING_SYSTEMD_UNIT)));
 }

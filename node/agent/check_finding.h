@@ -25,10 +25,20 @@ __attribute__((format(printf, 3, 0))) void finding_add_list(struct finding *find
 
 /* --- check_files.c --- */
 
-/* Tries the files that the node opens at its start, as the node's user. `validator` is the address whose key the node should have,
- * or "". */
+struct file_check {
+    const char *validator; /* the address whose key the node should have, or "" */
+    bool is_quick;         /* only the first files of each database are tried */
+    /* The agent is checking. It reads no private key, and its start gate sees to a missing signing
+ * state, and also to a damaged one if it `has_signing_copy`. */
+    bool is_by_agent, has_signing_copy;
+};
+
+/* Returns whether a hook or script of the operator's runs before the node's next start. */
+bool check_has_repairing_script(const struct settings *settings);
+
+/* Tries the files that the node opens at its start, as the node's user. */
 void check_node_files(struct finding *finding, const struct settings *settings,
-                      const char *validator);
+                      struct file_check how);
 
 /* Parses the node's TOML files. */
 void check_node_toml(struct finding *finding, const struct settings *settings);

@@ -87,6 +87,8 @@ MUST_CHECK bool agent_request_read(const json_t *object, struct agent_request *r
 MUST_CHECK bool agent_request_from_words(const struct shell_line *command,
                                          struct agent_request *request);
 enum coord_command agent_request_command(const struct agent_request *request);
+/* Returns whether it is `pause --force`, or a patch or a rollback with --now. */
+bool agent_request_skips_turn(const struct agent_request *request);
 
 /* What a watcher has been told; it hears again when one of these has changed. */
 struct agent_shown {

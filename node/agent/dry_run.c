@@ -12,6 +12,7 @@
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
 #include "node/agent/restart.h"
+#include "node/agent/warnings.h"
 #include "node/backup/backup_run.h"
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
@@ -99,8 +100,9 @@ static void describe_turn(struct dry_run *run, bool waits)
 {
     const struct agent *agent = run->agent;
     bool is_pause = run->request.question == ASK_PAUSE;
-    bool leaves_set = !settings_watches_only(agent->settings) && !agent_is_follower(agent) &&
-                      (waits || (is_pause && run->request.force));
+    bool leaves_set =
+        !settings_watches_only(agent->settings) && !agent_is_follower(agent) &&
+        (waits || (agent_request_skips_turn(&run->request) && !agent_is_in_maintenance(agent)));
     if (waits && (agent->group || !agent_is_follower(agent)))
         describe_action(run->steps, "wait", "for a turn%s",
                         agent->group ? ", and for the node's group" : "");
@@ -158,7 +160,11 @@ static bool describe_command(struct dry_run *run)
 {
     const struct agent *agent = run->agent;
     const struct coord_event event = make_command_event(agent, &run->request);
-    bool waits = preview_add_command(&run->preview, &agent->core, &event);
+    struct coord core = agent->core;
+    struct coord_policy policy = *core.policy;
+    policy.in_group = agent->group || run->request.stop;
+    core.policy = &policy;
+    bool waits = preview_add_command(&run->preview, &core, &event);
     describe_turn(run, waits);
     if (run->request.question == ASK_REBOOT && is_new_version(run))
         describe_trial(run);
@@ -263,11 +269,10 @@ static json_t *list_losses(const struct dry_run *run, const json_t *answer)
     const struct agent_request *request = &run->request;
     if (request->restore || request->takes_way_back)
         return undo_list_losses(agent, request);
-    if (request->now)
+    if (request->now && !*request->target)
         return restart_list_costs(agent);
-    bool is_forced_pause =
-        request->question == ASK_PAUSE && request->force && agent_is_ready(agent);
-    json_t *risks = is_forced_pause ? agent_list_force_risks(agent) : NULL;
+    bool is_forced = agent_request_skips_turn(request) && agent_is_ready(agent);
+    json_t *risks = is_forced ? agent_list_force_risks(agent) : NULL;
     json_t *losses = risks ? risks : json_array();
     if (request->question != ASK_REBOOT || restart_takes_request(agent, request))
         return losses;
@@ -356,6 +361,7 @@ static json_t *build_answer(const struct agent *agent, const struct agent_reques
     }
     json_set(answer, "room", json_some(run.room));
     json_set(answer, "losses", list_losses(&run, answer));
+    warnings_add_to_answer(answer, "losses", warnings_list_for_request(agent, request));
     json_set(answer, "unchecked", list_unchecked(&run));
     add_versions(&run, answer);
     json_object_update_new(

@@ -4,8 +4,10 @@
 
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
+#include "node/agent/precheck.h"
 #include "node/agent/restart.h"
 #include "node/agent/wait_step.h"
+#include "node/agent/warnings.h"
 #include "node/group/group.h"
 #include "node/base/identity.h"
 #include "node/base/json_value.h"
@@ -49,6 +51,23 @@ static void keep_boot(struct agent *agent, bool until_boot)
     memcpy(agent->turn.until_boot, boot, sizeof boot);
     if (agent->journal)
         journal_append_note(agent->journal, agent_now(), NOTE_BOOT, boot);
+}
+
+/* Records whether the agent is to stop the node for the maintenance, and tells the core. A repeated
+ * `pause` takes no --stop back. In a maintenance the core stops only a node that answers. */
+static void keep_wish_to_stop(struct agent *agent, bool is_wished)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    bool *stops = &agent->turn.kept.stops_node;
+    bool is_too_late = coord_in_maintenance(m) && !agent->core.node.reachable;
+    bool is_repeated = m->errand == ERRAND_MAINTENANCE || m->step == STEP_STOP;
+    *stops = (is_wished && !is_too_late) || (*stops && is_repeated);
+    if (agent->turn.policy.in_group == (agent->group || *stops))
+        return;
+    agent->turn.policy.in_group = *stops;
+    agent_save_record(agent);
+    if (agent->follow.ready)
+        journal_append_core(agent->journal, &agent->core);
 }
 
 /* Returns whether an earlier request covers this one, which a timer might have made. */
@@ -134,7 +153,7 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
     enum coord_command command = agent_request_command(request);
     uint64_t before = agent->log.line_count;
     bool reasoned = request->question == ASK_PAUSE || request->question == ASK_REBOOT;
-    bool obeyed = refusal == REASON_NONE, forced = command == COMMAND_FORCE;
+    bool obeyed = refusal == REASON_NONE, forced = agent_request_skips_turn(request);
     json_t *risks = forced && agent_is_ready(agent) ? agent_list_force_risks(agent) : NULL;
     char note[FAULT_MAX];
     if (obeyed && reasoned) {
@@ -143,6 +162,8 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
     }
     if (obeyed && (request->question == ASK_PAUSE || command == COMMAND_UNPAUSE))
         keep_boot(agent, request->until_boot && !is_covered(agent, ROUTINE_PAUSE_UNTIL_BOOT));
+    if (obeyed && request->question == ASK_PAUSE)
+        keep_wish_to_stop(agent, request->stop);
     if (reasoned)
         agent_ask_plan(agent); /* an upgrade may have been proposed a moment ago */
     struct coord_event event = event_of(command, agent_expected_ms(agent, request));
@@ -189,7 +210,9 @@ static void answer(struct agent *agent, struct control_client *client,
                                             .goal = request->goal,
                                             .commanded = true,
                                             .awaits_restart = restarts,
-                                            .own = agent_request_command(request),
+                                            .own = request->question == ASK_REBOOT
+                                                       ? COMMAND_REBOOT
+                                                       : agent_request_command(request),
                                             .request = {.id = request->id}});
 }
 
@@ -239,7 +262,7 @@ static json_t *answer_without_turn(struct agent *agent, const struct agent_reque
     if (!agent_hears_commands(agent))
         return json_refusal(COMMAND_REFUSED, "not-ready",
                             "the agent has lost the connection to the chain; try again");
-    enum coord_reason refusal = agent_rehearse(agent, COMMAND_REBOOT);
+    enum coord_reason refusal = agent_rehearse(agent, agent_request_command(request));
     if (refusal != REASON_NONE)
         return request->dry_run ? refuse_for_core(agent, refusal) : obey(agent, request, refusal);
     json_t *late = agent_refusal(agent, request); /* a maintenance might have begun since */
@@ -265,6 +288,8 @@ json_t *agent_judge_checked_reboot(struct agent *agent, const struct agent_reque
     if (target_needs_no_turn(agent, target, request->force))
         return request->dry_run ? foresee_full_disk(agent, request) : NULL;
     early = answer_without_turn(agent, request);
+    if (!early)
+        early = precheck_judge_request(agent, request);
     if (early || !request->dry_run || !agent_undoes_own_turn(agent, request))
         return early; /* aim_reboot() has the core answer the real request */
     enum coord_reason refusal = agent_rehearse(agent, COMMAND_CANCEL);
@@ -308,9 +333,11 @@ static json_t *aim_reboot(struct agent *agent, const struct agent_request *reque
     bool is_return = life_keeps_previous(&agent->owner.life)
                          ? request->restore || agent_names_previous_version(agent, request)
                          : request->restore && request->takes_way_back;
-    return runtime_aim(agent->runtime, request->target, &fault)
-               ? obey_reboot(agent, request, is_return)
-               : json_refusal(COMMAND_REFUSED, "target", "%s", fault.text);
+    json_t *warnings = warnings_list_for_request(agent, request);
+    json_t *object = runtime_aim(agent->runtime, request->target, &fault)
+                         ? obey_reboot(agent, request, is_return)
+                         : json_refusal(COMMAND_REFUSED, "target", "%s", fault.text);
+    return warnings_add_to_answer(object, "risks", warnings);
 }
 
 /* Nobody waits for what the agent has asked itself for: the log has it, and so does an upgrade
@@ -367,7 +394,7 @@ static void answer_check(struct agent *agent, bool ok, const char *text)
         group_note_reboot(agent);
     if (in_bool(object, "ok") && desk->telling == GROUP_CANNOT_TELL && !desk->reboot.restore &&
         !desk->reboot.takes_way_back)
-        json_set(object, "risks", json_pack("[s]", CANNOT_HOLD_BACK));
+        warnings_add_to_answer(object, "risks", json_pack("[s]", CANNOT_HOLD_BACK));
     if (own)
         say_refusal(agent, object);
     else
@@ -451,7 +478,8 @@ static json_t *check_reboot(struct agent *agent, struct control_client *client,
 static json_t *restart_at_once(struct agent *agent, const struct agent_request *request)
 {
     uint64_t before = agent->log.line_count;
-    json_t *object = restart_begin(agent, request);
+    json_t *warnings = warnings_list_for_request(agent, request);
+    json_t *object = warnings_add_to_answer(restart_begin(agent, request), "risks", warnings);
     const struct validator_status stand = status_compute(agent);
     json_object_update_new(object, status_build_json(agent, &stand));
     json_set(object, "state", json_string(coord_state_name(agent->core.memory.state)));
@@ -491,6 +519,8 @@ json_t *agent_order(struct agent *agent, struct control_client *client,
     if (request->question == ASK_PREPARE)
         return agent_begin_dry_run(agent, client, request);
     json_t *object = agent_refusal(agent, request);
+    if (!object && restart_takes_request(agent, request))
+        object = precheck_judge_request(agent, request);
     if (object)
         return object;
     if (restart_takes_request(agent, request))

@@ -1,2 +1,201 @@
-/* Checks whether the node can start again. */
+#include "node/agent/precheck.h"
+
+#include <fcntl.h>
+#include <string.h>
+
 #include "node/agent/check_finding.h"
+#include "node/agent/restart.h"
+#include "node/base/disk.h"
+#include "node/base/json_value.h"
+#include "node/guard/guard.h"
+#include "node/home/binary_check.h"
+#include "node/home/cosmovisor.h"
+#include "node/runtime/hook_check.h"
+#include "node/upgrade/upgrade.h"
+
+#define SCRIPT_MAX 8192
+#define FRESH_MS 500
+#define UPGRADE_AGAIN_MS 3000
+#define FINDING_AGAIN_MS 3000
+#define ALL_AGAIN_MS 600000 /* a database can have 200,000 files */
+#define HELP_MS 2000        /* the loop waits for the binary, so one that takes longer passes */
+
+/* --- the checks --- */
+
+static void check_host(struct agent *agent, bool is_full)
+{
+    const struct settings *settings = agent->settings;
+    struct start_findings *findings = &agent->node.findings;
+    struct finding worst = {.result = RESULT_NONE};
+    struct fault fault;
+    bool needs_key = !agent_is_follower(agent) &&
+                     !settings_bool(settings, SETTING_RUNTIME_SIGNS_ON) &&
+                     (runtime_driver(settings)->is_parent || agent->guard.key.is_local);
+    check_node_toml(&worst, settings);
+    check_node_files(
+        &worst, settings,
+        (struct file_check){.validator = needs_key ? agent->node.facts.validator : "",
+                            .is_quick = !is_full,
+                            .is_by_agent = true,
+                            .has_signing_copy = agent->guard.signing.copy.content != NULL});
+    findings->can_be_repaired = check_has_repairing_script(settings);
+    text_fit(findings->of_host, sizeof findings->of_host, "%s",
+             worst.result == RESULT_FAILED ? worst.text : "");
+    if (!hook_check_all_commands(settings, &fault)) { /* it allows for what a hook can bring */
+        text_fit(findings->of_host, sizeof findings->of_host, "%s", fault.text);
+        findings->can_be_repaired = false;
+    }
+    findings->checked_ms = zclock_mono();
+    if (is_full)
+        findings->all_checked_ms = findings->checked_ms;
+}
+
+/* Returns whether the file is a script that does not pass its arguments on. Asked for its help, it
+ * would start a second node. */
+static bool ignores_arguments(const char *path)
+{
+    char text[SCRIPT_MAX] = "";
+    int OPENED file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    return read(file, text, sizeof text - 1) > 0 && strncmp(text, "#!", 2) == 0 &&
+           !strstr(text, "$@") && !strstr(text, "$*");
+}
+
+/* Tries the installed binary with process.args. A quick check does so only if it has changed. */
+static void check_binary(struct agent *agent, bool is_full)
+{
+    const struct settings *settings = agent->settings;
+    struct start_findings *findings = &agent->node.findings;
+    struct cosmovisor tree;
+    struct fault *why = &findings->of_binary;
+    char path[COSMOVISOR_PATH_MAX];
+    if (!runtime_driver(settings)->is_parent || !cosmovisor_find(&tree, settings, why) ||
+        !cosmovisor_binary(&tree, NULL, path, why))
+        return;
+    uint64_t file = disk_fingerprint_file(path);
+    if (!is_full && file == findings->binary)
+        return;
+    findings->binary = file;
+    /* The driver makes a binary executable when it starts it. A new file is always tried. */
+    bool is_tried = disk_allows(path, X_OK) &&
+                    (!ignores_arguments(path) || runtime_changes_version(agent->runtime, ""));
+    if (binary_check_format(path, why) &&
+        (!is_tried ||
+         binary_check_runs(path, tree.home, settings_text(settings, SETTING_PROCESS_ARGS), HELP_MS,
+                           why)))
+        *why->text = '\0';
+}
+
+/* --- what they apply to --- */
+
+static bool does_node_work(const struct agent *agent)
+{
+    return (status_node_answers(agent) || status_has_node_just_signed(agent)) &&
+           runtime_health(agent->runtime) != RUNTIME_DOWN && !agent->alarm.is_silent &&
+           !guard_is_node_stuck(agent) && !agent->guard.signing.needs_restart &&
+           !agent->node.halted && !*agent->node.missed && !agent->follow.halted;
+}
+
+static const char *choose_finding(const struct start_findings *findings, bool keeps_binary)
+{
+    return *findings->of_host || !keeps_binary ? findings->of_host : findings->of_binary.text;
+}
+
+static bool is_request_checked(const struct agent *agent, const struct agent_request *request)
+{
+    return request->question == ASK_REBOOT && request->owner == REQUEST_OF_OPERATOR &&
+           !request->restore && !request->takes_way_back &&
+           !agent_names_previous_version(agent, request) && does_node_work(agent);
+}
+
+static bool does_request_keep_binary(const struct agent *agent, const struct agent_request *request)
+{
+    return !request->brings_file && runtime_is_installed(agent->runtime, request->target);
+}
+
+static bool has_forced_request(const struct requests *requests)
+{
+    for (uint32_t i = 0; i < requests->count; i++)
+        if (requests->list[i].stage == REQUEST_WAITING && requests->list[i].is_forced)
+            return true;
+    return false;
+}
+
+/* Returns whether a turn is yet to stop a working node for a restart or a patch, without force. */
+static bool is_turn_checked(const struct agent *agent)
+{
+    const struct coord_memory *turn = &agent->core.memory;
+    bool is_before_stop = turn->state != COORD_OFFLINE || turn->step == STEP_STOP;
+    return turn->errand == ERRAND_REBOOT && is_before_stop && !turn->forced &&
+           !has_forced_request(&agent->owner.requests) && !agent->owner.life.wants_return &&
+           !guard_is_way_back_queued(agent) && does_node_work(agent);
+}
+
+static bool is_upgrade_ahead(const struct agent *agent)
+{
+    json_t *upgrade = upgrade_json(agent);
+    bool is_ahead = json_is_object(upgrade) && !agent_is_in_upgrade(agent);
+    json_decref(upgrade);
+    return is_ahead;
+}
+
+/* --- when they are made --- */
+
+const char *precheck_get_finding(const struct agent *agent, const struct agent_request *request)
+{
+    return is_request_checked(agent, request)
+               ? choose_finding(&agent->node.findings, does_request_keep_binary(agent, request))
+               : "";
+}
+
+json_t *precheck_judge_request(struct agent *agent, const struct agent_request *request)
+{
+    struct start_findings *findings = &agent->node.findings;
+    if (is_request_checked(agent, request)) {
+        if (does_request_keep_binary(agent, request))
+            check_binary(agent, true);
+        check_host(agent, true);
+    }
+    const char *finding = precheck_get_finding(agent, request);
+    if (*finding && !findings->can_be_repaired && !request->force &&
+        !restart_takes_request(agent, request))
+        return json_refusal(COMMAND_REFUSED, "cannot-start",
+                            "the node keeps running, since it could not start again: %s; --force "
+                            "stops it all the same",
+                            finding);
+    findings->holds_turn &= request->dry_run;
+    return NULL;
+}
+
+void precheck_poll(struct agent *agent)
+{
+    struct start_findings *findings = &agent->node.findings;
+    if (!agent->runtime || !runtime_traits(agent->runtime)->starts)
+        return;
+    bool has_turn = is_turn_checked(agent);
+    bool keeps_binary =
+        has_turn && runtime_is_installed(agent->runtime, runtime_target(agent->runtime));
+    bool has_finding = *choose_finding(findings, keeps_binary) != '\0';
+    int64_t age_ms = zclock_mono() - findings->checked_ms;
+    int64_t again_ms = has_finding ? FINDING_AGAIN_MS : FRESH_MS;
+    if (has_turn ? age_ms >= again_ms : age_ms >= UPGRADE_AGAIN_MS && is_upgrade_ahead(agent)) {
+        /* Only a full check can show that a finding is over. */
+        bool is_full = has_finding || findings->all_checked_ms == 0 ||
+                       zclock_mono() - findings->all_checked_ms >= ALL_AGAIN_MS;
+        if (keeps_binary && !*findings->of_host)
+            check_binary(agent, is_full);
+        check_host(agent, is_full);
+    }
+    findings->holds_turn =
+        has_turn && !findings->can_be_repaired && *choose_finding(findings, keeps_binary);
+}
+
+/* A request whose turn begins at once has just been judged, and is not in the record yet. */
+bool precheck_withdraws_stop(struct agent *agent)
+{
+    if (agent->owner.doing.cause != CAUSE_TURN)
+        return false;
+    if (agent->node.findings.holds_turn ||
+        zclock_mono() - agent->node.findings.checked_ms >= FRESH_MS)
+        precheck_poll(agent);
+    return agent->node.findings.holds_turn;
+}

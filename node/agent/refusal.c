@@ -50,14 +50,16 @@ static json_t *refuse_if_never_permitted(const struct agent *agent,
                                          const struct agent_request *request)
 {
     bool begins = (request->question == ASK_REBOOT || request->question == ASK_PAUSE) &&
-                  !request->force && settings_watches_only(agent->settings) &&
+                  !request->now && !request->force && settings_watches_only(agent->settings) &&
                   !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
     bool signs = !agent->core.node.halted && !agent->node.halted && !agent->alarm.is_silent &&
                  !owner_repeats_start(&agent->owner) && agent_is_ready(agent) &&
                  view_live(agent_view(agent), agent->core.self);
     struct agent_reason why = {.code = NULL};
+    int64_t expected_ms = agent_expected_ms(agent, request);
+    bool accepts_jail = request->no_budget && expected_ms <= OPEN_TURN_MS;
     if (begins && signs && agent_in_set(agent))
-        why = permit_decide(agent, agent_expected_ms(agent, request)).why;
+        why = permit_decide(agent, accepts_jail ? 0 : expected_ms).why;
     return why.code && why.lasts && strcmp(why.code, "window") != 0
                ? json_refusal(COMMAND_REFUSED, why.code, "%s", why.sentence)
                : NULL;
@@ -90,11 +92,12 @@ static json_t *refuse_for_group(const struct agent *agent, const struct agent_re
     struct agent_reason why = {.code = NULL};
     if (undoes_turn(agent, request))
         why = group_explain_refusal(agent, GROUP_DEMAND_UNDO);
+    else if (agent_request_skips_turn(request))
+        why = group_explain_refusal(agent, GROUP_DEMAND_FORCE);
     else if (request->question == ASK_REBOOT)
         why = group_explain_refusal(agent, GROUP_DEMAND_RESTART);
     else if (request->question == ASK_PAUSE)
-        why =
-            group_explain_refusal(agent, request->force ? GROUP_DEMAND_FORCE : GROUP_DEMAND_PAUSE);
+        why = group_explain_refusal(agent, GROUP_DEMAND_PAUSE);
     return why.code ? json_refusal(COMMAND_REFUSED, why.code, "%s", why.sentence) : NULL;
 }
 
@@ -117,6 +120,10 @@ static json_t *find_general_refusal(const struct agent *agent, const struct agen
     if (request->question == ASK_REBOOT && *request->target &&
         target_is_early(agent, request->target, request->force, text, sizeof text))
         return json_refusal(COMMAND_REFUSED, "scheduled", "%s", text);
+    if (request->stop && !runtime_driver(agent->settings)->starts)
+        return json_refusal(COMMAND_REFUSED, "no-runtime",
+                            "--stop: runtime.driver is none, so this agent cannot stop the node; "
+                            "leave that option out, and stop it by hand");
     boot_id_read(boot);
     if (request->until_boot && !boot[0])
         return json_refusal(COMMAND_REFUSED, "boot",
@@ -142,7 +149,8 @@ static json_t *refuse_if_node_cannot_restart(const struct agent *agent,
             "the node is %s maintenance, and a restart would end that: "
             "`stagger unpause` ends it%s",
             status_deny_stop(agent) || agent_get_own_node(agent)->answers ? "in" : "stopped for",
-            request->now ? "" : ", or pass --end-maintenance");
+            request->now && !agent_request_skips_turn(request) ? ""
+                                                               : ", or pass --end-maintenance");
     if (!agent->runtime || !runtime_traits(agent->runtime)->starts)
         return json_refusal(
             COMMAND_REFUSED, "no-runtime",

@@ -23,7 +23,8 @@ enum coord_reason agent_rehearse(const struct agent *agent, enum coord_command c
         enum coord_reason reason = effects.list[i].say.reason;
         if (reason == REASON_BUSY || reason == REASON_NOT_PAUSED || reason == REASON_NOTHING ||
             reason == REASON_AT_WORK ||
-            (command == COMMAND_FORCE && !begun && reason != REASON_NONE))
+            ((command == COMMAND_FORCE || command == COMMAND_FORCE_REBOOT) && !begun &&
+             reason != REASON_NONE))
             return reason;
     }
     return REASON_NONE;

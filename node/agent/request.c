@@ -103,6 +103,7 @@ enum {
     DRY_RUN,
     BRINGS_FILE,
     KEEPS_KEY,
+    STOP,
     KEY_COUNT
 };
 
@@ -132,6 +133,7 @@ static const struct key keys[KEY_COUNT] = {
     [DRY_RUN] = {"dry_run", take_bool, AT(dry_run)},
     [BRINGS_FILE] = {"brings_file", take_bool, AT(brings_file)},
     [KEEPS_KEY] = {"keeps_key", take_bool, AT(keeps_key)},
+    [STOP] = {"stop", take_bool, AT(stop)},
 };
 
 /* A command of an operator's tells the core something, and who waits behind it waits for the goal. */
@@ -150,7 +152,7 @@ static const struct {
     [ASK_WAIT] = {"wait", KEY(FOR), COMMAND_COUNT, GOAL_DONE},
     [ASK_PAUSE] = {"pause",
                    KEY(REASON) | KEY(EXPECTED) | KEY(WAIT) | KEY(FORCE) | KEY(UNTIL_BOOT) |
-                       KEY(DRY_RUN),
+                       KEY(STOP) | KEY(DRY_RUN),
                    COMMAND_PAUSE, GOAL_OUT},
     [ASK_UNPAUSE] = {"unpause", KEY(WAIT) | KEY(FORCE) | KEY(KEEPS_KEY), COMMAND_UNPAUSE,
                      GOAL_BACK},
@@ -168,16 +170,25 @@ static const struct {
     [ASK_AGREE] = {"agree", KEY(NAME) | KEY(HEIGHT) | KEY(STAYS_DOWN) | KEY(CHECK), COMMAND_COUNT,
                    GOAL_DONE},
     [ASK_ROLLBACK] = {"rollback",
-                      KEY(RESTORE) | KEY(EXPECTED) | KEY(WAIT) | KEY(END_MAINTENANCE) |
+                      KEY(RESTORE) | KEY(EXPECTED) | KEY(NOW) | KEY(WAIT) | KEY(END_MAINTENANCE) |
                           KEY(DRY_RUN),
                       COMMAND_COUNT, GOAL_DONE},
     [ASK_PREPARE] = {"prepare", KEY(NAME) | KEY(HEIGHT), COMMAND_COUNT, GOAL_DONE},
 };
 
+bool agent_request_skips_turn(const struct agent_request *request)
+{
+    if (request->question == ASK_PAUSE)
+        return request->force;
+    return request->question == ASK_REBOOT && request->now &&
+           (*request->target || request->restore);
+}
+
 enum coord_command agent_request_command(const struct agent_request *request)
 {
-    return request->force && request->question == ASK_PAUSE ? COMMAND_FORCE
-                                                            : questions[request->question].command;
+    if (!agent_request_skips_turn(request))
+        return questions[request->question].command;
+    return request->question == ASK_PAUSE ? COMMAND_FORCE : COMMAND_FORCE_REBOOT;
 }
 
 static bool take_command(const json_t *object, struct agent_request *request, struct fault *fault)
@@ -225,8 +236,9 @@ bool agent_request_read(const json_t *object, struct agent_request *request, str
         return fault_set(fault, "name, height: one is missing; an upgrade needs both");
     if (request->question == ASK_SIGNING_STATE && !request->choice)
         return fault_set(fault, "choice: it is missing; expected restore or reset");
-    if (request->now && (*request->target || request->end_maintenance))
-        return fault_set(fault, "now: it installs nothing, and ends no maintenance");
+    if (request->now && request->question == ASK_REBOOT && !*request->target &&
+        request->end_maintenance)
+        return fault_set(fault, "now: without `to`, it ends no maintenance");
     if (request->question == ASK_PAUSE && !request->reason[0])
         return fault_set(fault, "reason: it is missing; say why you take the node down");
     return true;

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "node/agent/internal.h"
+#include "node/agent/precheck.h"
 #include "node/group/group.h"
 #include "node/home/databases.h"
 #include "node/home/holder.h"
@@ -154,6 +155,8 @@ static int64_t on_stop(void *owner)
     struct agent *agent = owner;
     if (agent->owner.doing.cause == CAUSE_RESTART)
         return 0;
+    if (precheck_withdraws_stop(agent))
+        return GROUP_STOP_WITHDRAWN;
     int64_t again_ms = group_check_stop(agent);
     agent->node.lapsed_ms = 0;
     if (again_ms != 0)

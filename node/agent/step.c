@@ -258,6 +258,7 @@ static bool journal_is_old(const struct agent *agent, uint32_t self)
 void agent_core_begin(struct agent *agent, uint32_t self)
 {
     agent->turn.policy.is_follower = agent_is_follower(agent);
+    agent->turn.policy.in_group |= agent->turn.kept.stops_node;
     coord_init(&agent->core, &agent->turn.policy, self);
     if (!agent->follow.blind)
         journal_append_core(agent->journal, &agent->core);

@@ -168,6 +168,15 @@ void undo_join_queued_rollback(const struct agent *agent, struct agent_request *
     request->restore = life->wants_return;
 }
 
+/* Makes the request the rollback that is waiting for its turn. */
+static void repeat_queued_rollback(const struct agent *agent, struct agent_request *request)
+{
+    request->question = ASK_REBOOT;
+    request->takes_way_back = guard_is_way_back_queued(agent);
+    request->restore = agent->owner.life.wants_return;
+    snprintf(request->target, sizeof request->target, "%s", runtime_target(agent->runtime));
+}
+
 json_t *undo_resolve_request(const struct agent *agent, struct agent_request *request)
 {
     const struct way_back *way = &agent->owner.life.way_back;
@@ -196,6 +205,11 @@ json_t *undo_resolve_request(const struct agent *agent, struct agent_request *re
     if (guard_awaits_key_release(agent) || guard_suspects_spare(agent))
         return agent_refuse_while_key_is_held(agent,
                                               &(struct agent_request){.question = ASK_REBOOT});
+    if (answer == UNDO_IS_UNDER_WAY && request->now && !wish.is_in_turn &&
+        agent->core.memory.errand == ERRAND_REBOOT) {
+        repeat_queued_rollback(agent, request);
+        return NULL;
+    }
     if (answer == UNDO_IS_UNDER_WAY)
         return json_pack("{s:b, s:s}", "ok", 1, "text",
                          "the previous version is returning already: `stagger status` shows when");

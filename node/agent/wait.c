@@ -35,6 +35,19 @@ static json_t *barred(const struct agent *agent)
     return stuck ? failed("barred", advise_on_core_reason(agent, told).text) : NULL;
 }
 
+/* Answers for a validator that is out of the set, with its node stopped. A spare signs only once it
+ * is back in the set, and `unpause` would start a second signer for that. */
+static json_t *answer_stop_outside_set(const struct agent *agent)
+{
+    const char *word = settings_chain(agent->settings)->words[TX_DO_UNPAUSE];
+    char text[FAULT_MAX];
+    snprintf(text, sizeof text,
+             "the node is stopped; `stagger unpause` starts it. If a spare takes over, run "
+             "`stagger tx %s --node URL` with the spare's RPC instead",
+             word ? word : "unpause");
+    return reached("out", text);
+}
+
 static json_t *judge_out(const struct agent *agent, const struct agent_waiter *waiter)
 {
     const struct coord_memory *m = &agent->core.memory;
@@ -48,13 +61,17 @@ static json_t *judge_out(const struct agent *agent, const struct agent_waiter *w
         return failed("node", status_explain_running_node(agent).text);
     if (agent_is_away(agent) && agent_is_follower(agent) && (by_hand || !waiter->commanded))
         return reached("out", status_compute(agent).sentence);
+    if (agent_is_away(agent) && by_hand && agent->turn.kept.stops_node &&
+        !settings_watches_only(agent->settings))
+        return answer_stop_outside_set(agent);
     if (agent_is_away(agent) && by_hand)
         return reached(
-            "out", !settings_watches_only(agent->settings) && !agent->group
-                       ? advise_stop_by_hand(agent).text
-                   : m->step == STEP_NONE
-                       ? "the node is stopped; `stagger unpause` starts it"
-                       : "its turn: stop the node now; `stagger unpause` when it is running again");
+            "out",
+            !settings_watches_only(agent->settings) && !agent->group && !agent->turn.kept.stops_node
+                ? advise_stop_by_hand(agent).text
+            : m->step == STEP_NONE
+                ? "the node is stopped; `stagger unpause` starts it"
+                : "its turn: stop the node now; `stagger unpause` when it is running again");
     if (waiter->commanded && !by_hand && waiter->own == COMMAND_FORCE && why != REASON_NONE)
         return failed(coord_reason_code(why), advise_on_core_reason(agent, why).text);
     if (waiter->commanded && !by_hand)

@@ -1,2 +1,84 @@
-/* Lists the warnings about a request. */
-#include "node/agent/check_finding.h"
+#include "node/agent/warnings.h"
+
+#include <strings.h>
+
+#include "node/agent/precheck.h"
+#include "node/backup/backup.h"
+#include "node/base/json_value.h"
+#include "node/chain/proposals.h"
+#include "node/upgrade/agreed.h"
+#include "node/upgrade/target.h"
+
+/* Returns the name of an upgrade that is scheduled, announced or being voted on; or NULL. */
+static const char *find_pending_upgrade(const struct agent *agent)
+{
+    const struct chain_facts *facts = agent_facts(agent);
+    const struct agreed_record *agreed = agreed_summarize(agent).record;
+    if (agent_is_in_upgrade(agent))
+        return NULL;
+    if (facts->next.present)
+        return facts->next.name;
+    if (agreed->stage == AGREED_PLANNED)
+        return agreed->plan.name;
+    if (facts->ballot_count > 0)
+        return facts->ballots[0].plan.name;
+    return facts->proposals && facts->proposals->count > 0 ? facts->proposals->list[0].name : NULL;
+}
+
+/* Most upgrades are not named like their release, so the agent cannot tell by the name whether a
+ * version is theirs. */
+static void warn_of_pending_upgrade(const struct agent *agent, const char *target, json_t *list)
+{
+    const char *name = find_pending_upgrade(agent);
+    char word[SHELL_TEXT_MAX];
+    if (!name || strcasecmp(name, target) == 0 || target_is_rolling(agent, name))
+        return;
+    shell_quote_word(name, word);
+    json_array_append_new(
+        list, json_sprintf("upgrade %s is pending, and this request installs %s before it. If that "
+                           "is the upgrade's version, run `stagger cancel`, and bring it with "
+                           "`stagger upgrade prepare --name %s %s`",
+                           word, target, word,
+                           runtime_traits(agent->runtime)->takes_image ? "--image IMAGE"
+                                                                       : "--file FILE"));
+}
+
+static void warn_of_no_way_back(const struct agent *agent, json_t *list)
+{
+    if (backup_is_out_of_reach(agent->settings))
+        json_array_append_new(
+            list, json_string("the agent cannot write to the node's home, so this version is "
+                              "installed without a backup: see `stagger check`"));
+    if (runtime_traits(agent->runtime)->runs_commands &&
+        !settings_given(agent->settings, SETTING_COMMAND_RESTORE))
+        json_array_append_new(
+            list, json_string("there is no way back, as command.restore is not set: if this "
+                              "version fails, a rollback starts it again"));
+}
+
+json_t *warnings_list_for_request(const struct agent *agent, const struct agent_request *request)
+{
+    json_t *list = json_array();
+    const char *finding = precheck_get_finding(agent, request);
+    if (*finding)
+        json_array_append_new(list, json_sprintf("the node cannot start again%s: %s",
+                                                 agent->node.findings.can_be_repaired
+                                                     ? ", unless your hook or script repairs this"
+                                                     : "",
+                                                 finding));
+    if (request->question == ASK_REBOOT && *request->target && !request->restore &&
+        !request->takes_way_back) {
+        warn_of_pending_upgrade(agent, request->target, list);
+        warn_of_no_way_back(agent, list);
+    }
+    return list;
+}
+
+json_t *warnings_add_to_answer(json_t *answer, const char *key, json_t *warnings)
+{
+    if (in_bool(answer, "ok") && json_array_size(warnings) > 0 &&
+        json_array_extend(json_object_get(answer, key), warnings) != 0)
+        json_set(answer, key, json_incref(warnings));
+    json_decref(warnings);
+    return answer;
+}

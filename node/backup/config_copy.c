@@ -290,6 +290,11 @@ static struct line find_signer(const char *text)
     return value.begin ? value : find_value(text ? text : "", signer_keys[1]);
 }
 
+bool config_brings_signer_back(const char *present, const char *restored)
+{
+    return is_signer_emptied(signer_keys[0], find_signer(restored), find_signer(present));
+}
+
 bool config_read_signer(const char *home, char signer[PATH_MAX])
 {
     char folder[PATH_MAX];

@@ -51,4 +51,8 @@ MUST_CHECK bool config_set_saved_signer(const char *saved_in, const char *signer
 /* Appends the first lines in which two texts differ to `out`, without the values of secrets. */
 void config_describe_change(const char *present, const char *restored, char *out, size_t room);
 
+/* Returns whether the text `restored` names a remote signer, and `present` names none. Each can be
+ * NULL. */
+bool config_brings_signer_back(const char *present, const char *restored);
+
 #endif

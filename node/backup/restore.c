@@ -105,6 +105,9 @@ static bool replace_settings_file(struct settings_plan *work, const char *name, 
              "%s%.60s:", *summary ? "; " : "", name);
     config_describe_change(present ? present : "", restored ? restored : "", summary,
                            FAULT_MAX / 2);
+    if (config_brings_signer_back(present, restored))
+        snprintf(summary + strlen(summary), FAULT_MAX - strlen(summary),
+                 "; the node needs its remote signer again, unless you empty that address");
     snprintf(live, sizeof live, "%s/%s", work->config, name);
     snprintf(other, sizeof other, "%s/%s", work->site.aside, name);
     if (present)

@@ -5,6 +5,7 @@
 #include <czmq.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <openssl/evp.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "node/binary/fingerprint.h"
 #include "node/binary/internal.h"
 #include "node/home/binary_check.h"
 #include "node/base/lock.h"
@@ -22,6 +24,8 @@
 #include "node/base/rights.h"
 #include "proto/base/encoding.h"
 
+#define NOTE_MAX (2 * KEY_MAX + 40)
+#define FINGERPRINT "fingerprint "
 #define FROM_OPERATOR "by the operator"
 #define KEY_MAX 700
 #define LOCK_MS 2000           /* for another command's rename */
@@ -178,17 +182,76 @@ bool fetch_is_from_plan(const struct cosmovisor *tree, const char *name)
 }
 
 /* Writes bin/.plan in the draft: the checksum or address by which the plan specifies the binary, or
- * that the operator supplied it. A second line has what it was in the end, `listed`. */
+ * that the operator supplied it. A second line has what it was in the end, `listed`. The last one
+ * has the binary's fingerprint. */
 static bool write_plan_note(const struct fetch_draft *draft, const char *listed,
                             struct fault *fault)
 {
-    char key[KEY_MAX], text[2 * KEY_MAX + 2];
+    char key[KEY_MAX], text[NOTE_MAX], binary[COSMOVISOR_PATH_MAX];
     (void)format_source_key(&draft->fetch->source, key);
     if (draft->fetch->replace_existing)
         snprintf(text, sizeof text, FROM_OPERATOR "\n");
     else
         snprintf(text, sizeof text, "%s\n%s\n", hash_key_if_secret(key), listed);
+    snprintf(binary, sizeof binary, "%.3000s/" DRAFT_VERSION "/bin/%s", draft->path,
+             draft->fetch->tree->name);
+    snprintf(text + strlen(text), sizeof text - strlen(text), FINGERPRINT "%016" PRIx64 "\n",
+             fingerprint_read_file(binary));
     return install_write_note(draft->fd, INSTALL_NOTE, text, fault);
+}
+
+/* --- a binary that is replaced afterwards --- */
+
+struct noted_binary {
+    char note[COSMOVISOR_PATH_MAX];
+    off_t digits_at;            /* in that file */
+    uint64_t prepared, present; /* fingerprints; 0: not known */
+};
+
+static struct noted_binary read_noted_binary(const struct fetch *fetch)
+{
+    struct noted_binary noted = {.prepared = 0};
+    char binary[COSMOVISOR_PATH_MAX], text[NOTE_MAX];
+    bool is_read = find_plan_note(fetch->tree, fetch->name, noted.note) &&
+                   disk_text(noted.note, text, sizeof text);
+    const char *line = is_read ? strstr(text, "\n" FINGERPRINT) : NULL;
+    if (line && cosmovisor_binary(fetch->tree, fetch->name, binary, NULL)) {
+        noted.digits_at = line + strlen("\n" FINGERPRINT) - text;
+        noted.prepared = strtoull(text + noted.digits_at, NULL, 16);
+        noted.present = fingerprint_read_file(binary);
+    }
+    return noted;
+}
+
+/* A list of binaries has checksums as a rule, and is not read for this. */
+static bool has_checksum(const struct fetch_source *from)
+{
+    struct plan_info_source source = {.url = ""};
+    if (from->url)
+        (void)!plan_info_parse_address(from->url, &source, NULL);
+    else if (plan_info_find_binary(from->info, plan_info_get_platform(), &source, NULL) ==
+             PLAN_INFO_INDIRECT)
+        return true;
+    return *from->checksum || *source.checksum || *source.list;
+}
+
+enum fetch_change fetch_find_change(const struct fetch *fetch)
+{
+    const struct noted_binary noted = read_noted_binary(fetch);
+    if (noted.prepared == 0 || noted.prepared == noted.present)
+        return FETCH_AS_PREPARED;
+    return has_checksum(&fetch->source) ? FETCH_REPLACED_DESPITE_CHECKSUM : FETCH_REPLACED;
+}
+
+/* The note keeps its time, by which is_newer_than_note() knows the operator's own build. */
+bool fetch_accept_change(const struct fetch *fetch)
+{
+    const struct noted_binary noted = read_noted_binary(fetch);
+    struct stat about;
+    int OPENED file = open(noted.note, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    return fstat(file, &about) == 0 && lseek(file, noted.digits_at, SEEK_SET) > 0 &&
+           dprintf(file, "%016" PRIx64, noted.present) > 0 &&
+           futimens(file, (struct timespec[]){about.st_atim, about.st_mtim}) == 0;
 }
 
 /* --- a list that changes --- */
@@ -196,7 +259,7 @@ static bool write_plan_note(const struct fetch_draft *draft, const char *listed,
 /* Reads the second line of bin/.plan. Returns false if it has none, as with earlier releases. */
 static bool read_listed_key(const struct fetch *fetch, char key[KEY_MAX])
 {
-    char path[COSMOVISOR_PATH_MAX], text[2 * KEY_MAX + 2];
+    char path[COSMOVISOR_PATH_MAX], text[NOTE_MAX];
     bool is_read =
         find_plan_note(fetch->tree, fetch->name, path) && disk_text(path, text, sizeof text);
     const char *end = is_read ? strchr(text, '\n') : NULL, *line = end ? end + 1 : "";

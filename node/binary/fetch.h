@@ -126,4 +126,16 @@ MUST_CHECK bool fetch_take_back(struct fetch_draft *draft, struct fault *fault);
 /* Removes the draft, with what it has replaced. */
 void fetch_discard_draft(struct fetch_draft *draft);
 
+enum fetch_change {
+    FETCH_AS_PREPARED, /* or it is not known what was prepared */
+    FETCH_REPLACED,
+    FETCH_REPLACED_DESPITE_CHECKSUM, /* which its plan has */
+};
+
+/* Compares the version's binary with the fingerprint that its preparation has noted. */
+enum fetch_change fetch_find_change(const struct fetch *fetch);
+
+/* Notes the fingerprint of the binary that is there now. Returns false if that fails. */
+bool fetch_accept_change(const struct fetch *fetch);
+
 #endif

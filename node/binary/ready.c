@@ -47,6 +47,7 @@ struct ready {
     struct stat tested_file; /* the file to which the state refers, */
     uint64_t tested_content; /* and its fingerprint, which covers its libraries */
     bool lacks_preupgrade;
+    enum fetch_change change;
     bool is_slow; /* its command `version` has timed out, as on a busy host, and is repeated */
     int64_t repeat_at_ms;
     uint64_t seen_file;                   /* the fingerprint of `path` when the child began */
@@ -542,6 +543,8 @@ void ready_poll_binary(struct ready *ready, const char *name, const struct fetch
     else if (!cosmovisor_binary(ready->config.tree, name, ready->path, &missing))
         handle_missing_binary(ready, source, missing.text);
     else if (!handle_outdated_binary(ready, source)) {
+        ready->change = fetch_find_change(
+            &(struct fetch){.tree = ready->config.tree, .name = name, .source = *source});
         test_binary_if_changed(ready);
         recheck_list_if_due(ready, source);
     }
@@ -616,6 +619,12 @@ const uint8_t *ready_get_digest(const struct ready *ready)
 {
     return ready_get_state(ready) == READY_OK && !ready->config.driver_command ? ready->digest
                                                                                : NULL;
+}
+
+enum fetch_change ready_get_change(const struct ready *ready)
+{
+    enum ready_state state = ready_get_state(ready);
+    return state == READY_OK || state == READY_UNTRIED ? ready->change : FETCH_AS_PREPARED;
 }
 
 bool ready_lacks_preupgrade(const struct ready *ready)

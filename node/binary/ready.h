@@ -100,4 +100,7 @@ bool ready_lacks_preupgrade(const struct ready *ready);
  * machine. It is not run: this is enough once the chain has halted. */
 bool ready_is_binary_installed(const struct cosmovisor *tree, const char *name);
 
+/* Returns whether a binary that is in place has been replaced since it was prepared. */
+enum fetch_change ready_get_change(const struct ready *ready);
+
 #endif

@@ -387,7 +387,7 @@ static void check_home(struct host_check *check, const struct settings *settings
         !settings_bool(settings, SETTING_RUNTIME_SIGNS_ON) &&
         (runtime_driver(settings)->is_parent || in_bool(check->running.answer, "key_watched"));
     check_node_files(&check->findings[TOPIC_FILES], settings,
-                     needs_key ? in_text(status, "address") : "");
+                     (struct file_check){.validator = needs_key ? in_text(status, "address") : ""});
     check_node_toml(&check->findings[TOPIC_TOML], settings);
 }
 

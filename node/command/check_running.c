@@ -3,10 +3,12 @@
 #define _GNU_SOURCE /* struct ucred */
 #endif
 
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "node/agent/check_answer.h"
 #include "node/base/disk.h"
 #include "node/base/json_value.h"
 #include "node/base/shell.h"
@@ -58,11 +60,20 @@ void running_clear(struct running_agent *running)
     settings_destroy(&running->settings);
 }
 
+static void adopt_environment(const json_t *environment)
+{
+    for (const char *const *name = check_variables; environment && *name; name++) {
+        const char *value = in_text(environment, *name);
+        (void)(*value ? setenv(*name, value, 1) : unsetenv(*name));
+    }
+}
+
 bool running_adopt_settings(struct running_agent *running)
 {
     if (running->user != 0 && running->user != getuid())
         settings_destroy(&running->settings);
     if (running->settings) {
+        adopt_environment(json_object_get(running->answer, "environment"));
         RIGHTS_AS(0);
         (void)!chdir(in_text(running->answer, "folder")); /* it matters only for relative paths */
     }

@@ -30,7 +30,7 @@ struct wishes {
     const char *reason, *to, *file, *checksum, *what;
     int64_t expected_ms, timeout_ms; /* 0: not given */
     bool wait, force, until_boot, cancel, json;
-    bool restore, end_maintenance, no_budget, now, dry_run, yes;
+    bool restore, end_maintenance, no_budget, now, stop, dry_run, yes;
     const char *choice;
 };
 
@@ -86,7 +86,8 @@ static const struct command_option options[] = {
      "keep the new version however many blocks it misses, for a migration that is known to be long; the chain might jail the validator",
      offsetof(struct wishes, no_budget), .only = REBOOT},
     {"now", NULL,
-     "restart the present version at once, without a turn and whatever its group says, even during a migration; the validator misses blocks",
+     "restart the present version at once, without a turn and whatever its group says, even during a migration; the validator misses blocks. "
+     "With --to: patch it without a turn, unless `pause --force` would be refused",
      offsetof(struct wishes, now), .only = REBOOT, .is_in_full = true},
     {"restore", NULL,
      "bring back the previous version and its data, even if the one on trial signs",
@@ -94,6 +95,10 @@ static const struct command_option options[] = {
     {"restore", NULL,
      "after the trial: also bring back the data from before the patch, so that the node has to catch up",
      offsetof(struct wishes, restore), .only = ROLLBACK},
+    {"now", NULL, "do not wait for a turn; refused if `pause --force` would be",
+     offsetof(struct wishes, now), .only = ROLLBACK},
+    {"stop", NULL, "on KIRA and DCL too, let the agent stop the node; `unpause` starts it",
+     offsetof(struct wishes, stop), .only = PAUSE},
     {"yes", NULL, "do not ask before data are replaced; the question is only asked in a terminal",
      offsetof(struct wishes, yes), .only = ROLLBACK},
     {"dry-run", NULL,
@@ -113,7 +118,8 @@ static const struct command_option options[] = {
      "over; only if the other node is stopped for good",
      offsetof(struct wishes, force), .only = UNPAUSE},
     {"force", NULL,
-     "install a version that seems to belong to the other side of an upgrade, or to change nothing, or a --file that fails its try",
+     "install a version that seems to belong to the other side of an upgrade, or to change nothing, or a --file that fails its try; "
+     "stop a node that `check` says cannot start again",
      offsetof(struct wishes, force), .only = REBOOT},
     {"for", "WHAT",
      "out: its turn has come, and the node can be down; back: the turn is over, and the "
@@ -287,14 +293,19 @@ static json_t *request_of(const char *command, const struct wishes *wishes)
 {
     if (wishes->choice)
         return json_pack("{s:s, s:s}", "command", "signing-state", "choice", wishes->choice);
-    return json_pack("{s:s, s:s*, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
-                     "command", wishes->cancel ? "cancel" : command, "reason", wishes->reason, "to",
-                     wishes->to, "for", wishes->what, "expected_ms",
-                     wishes->expected_ms ? json_integer(wishes->expected_ms) : NULL, "wait",
-                     json_if(wishes->wait), "force", json_if(wishes->force), "until_boot",
-                     json_if(wishes->until_boot), "restore", json_if(wishes->restore),
-                     "end_maintenance", json_if(wishes->end_maintenance), "no_budget",
-                     json_if(wishes->no_budget), "now", json_if(wishes->now));
+    return json_pack(
+        "{s:s, s:s*, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "command",
+        wishes->cancel ? "cancel" : command, "reason", wishes->reason, "to", wishes->to, "for",
+        wishes->what, "expected_ms", wishes->expected_ms ? json_integer(wishes->expected_ms) : NULL,
+        "wait", json_if(wishes->wait), "force", json_if(wishes->force), "until_boot",
+        json_if(wishes->until_boot), "restore", json_if(wishes->restore), "end_maintenance",
+        json_if(wishes->end_maintenance), "no_budget", json_if(wishes->no_budget), "now",
+        json_if(wishes->now), "stop", json_if(wishes->stop));
+}
+
+static bool is_restart_at_once(uint32_t command, const struct wishes *wishes)
+{
+    return command == REBOOT && wishes->now && !wishes->to;
 }
 
 static const char *missing(uint32_t command, const struct wishes *wishes)
@@ -309,8 +320,8 @@ static const char *missing(uint32_t command, const struct wishes *wishes)
         return "--file needs --to with a name for that version, such as --to v2";
     if (wishes->checksum && !wishes->file)
         return "--checksum needs --file: it is the checksum of that file";
-    if (wishes->now && (wishes->to || wishes->end_maintenance))
-        return "--now only restarts the present version: it takes neither --to nor --end-maintenance";
+    if (is_restart_at_once(command, wishes) && wishes->end_maintenance)
+        return "--now ends a maintenance only with --to: `stagger unpause` starts the node as it is";
     if (wishes->timeout_ms && !wishes->wait && command != WAIT)
         return "--timeout needs --wait";
     return NULL;
@@ -336,7 +347,8 @@ static int ask_for_dry_run(const struct command_call *call, json_t **answer)
     const struct control_talk talk = {.command = call->command->name,
                                       .settings = call->settings,
                                       .json = wishes->json,
-                                      .awaits_reading = !wishes->now,
+                                      .awaits_reading =
+                                          !is_restart_at_once(call->command->bit, wishes),
                                       .kept = answer};
     json_t *request = request_of(call->command->name, wishes);
     (void)json_object_del(request, "wait");
@@ -427,7 +439,8 @@ static int say(struct command_call *call)
         .json = wishes->json,
         .timeout_ms = wishes->timeout_ms,
         .names = !wishes->json,
-        .awaits_reading = (command->bit & (PAUSE | REBOOT)) != 0 && !wishes->now,
+        .awaits_reading =
+            (command->bit & (PAUSE | REBOOT)) != 0 && !is_restart_at_once(command->bit, wishes),
         .only_restarts = command->bit == REBOOT && !wishes->to && !wishes->cancel,
         .owner = &teller,
         .more = tell_more,
@@ -505,9 +518,9 @@ const struct command command_pause = {
     "pause",
     "Begins a maintenance by hand, which lasts until `stagger unpause`. The agent stops the node\n"
     "in its turn. On KIRA and DCL it takes the validator out of the set first. With the driver\n"
-    "none, and on KIRA and DCL without a group, it only tells you when to stop the node. A node\n"
-    "that is not a validator waits only for its group, maintenance hours and alerts. Exit status\n"
-    "2: refused.",
+    "none, and on KIRA and DCL without a group or --stop, it only tells you when to stop the node.\n"
+    "A node that is not a validator waits only for its group, maintenance hours and alerts. Exit\n"
+    "status 2: refused.",
     say, &input, .bit = PAUSE};
 
 const struct command command_unpause = {

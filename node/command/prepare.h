@@ -22,6 +22,7 @@ struct prepare_wishes {
     bool recheck, dry_run, force;
     uint64_t height; /* 0: not given */
     bool stays_down;
+    bool is_rescue; /* the agent reports that the node has halted for this upgrade */
     struct query_plan plan;
     char latest[128]; /* the name of the last upgrade that the chain has applied */
     struct resource resource;

@@ -54,6 +54,16 @@ static void print_binary(const struct command_call *call, const struct prepare_t
         prepare_print_try(result);
 }
 
+/* Accepts a binary that was replaced by hand, unless this is the agent's own call, which always has
+ * --info or --url. */
+static void accept_replaced_binary(const struct prepare_wishes *args)
+{
+    if (!args->info && !args->url && fetch_find_change(args->binary) != FETCH_AS_PREPARED &&
+        fetch_accept_change(args->binary))
+        puts("warning: this is not the file that was prepared before, and no checksum confirms "
+             "it. It is accepted now; --file replaces it");
+}
+
 /* Tries and prints the binary that was there already. Returns the exit status. */
 static int report_kept_binary(struct command_call *call)
 {
@@ -61,6 +71,7 @@ static int report_kept_binary(struct command_call *call)
     if (!try_binary(call, ((const struct prepare_wishes *)call->wishes)->path, false, &result))
         return COMMAND_FAILED;
     print_binary(call, &result);
+    accept_replaced_binary(call->wishes);
     return COMMAND_DONE;
 }
 
@@ -99,7 +110,8 @@ static enum placing_answer rename_draft(struct placing *placing)
         return fail_step(placing, COMMAND_FAILED);
     if (placing->draft->way == FETCH_NOT_PLACED)
         return fail_step(placing, report_kept_binary(placing->call));
-    if (placing->draft->replaces_current)
+    if (placing->draft->replaces_current &&
+        !((const struct prepare_wishes *)placing->call->wishes)->is_rescue)
         puts(
             "warning: this has replaced the binary of the current version. A node that has failed gets it at its next start. "
             "For a node that works, run `stagger reboot`: that installs it in a turn, with a trial, and a crash would start it without one");

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "node/base/wake.h"
+#include "node/chain/session.h"
 #include "node/command/no_agent.h"
 #include "node/command/run.h"
 #include "node/command/check.h"
@@ -77,7 +78,8 @@ static void say_the_rest(const struct run *run, const struct settings *fresh)
 {
     char line[200];
     for (enum setting i = 0; i < SETTING_COUNT; i++) {
-        if (setting_is_live(i) || settings_same(run->settings[0], fresh, i))
+        bool is_learnt = i == SETTING_CHAIN_KIND && settings_is_default(fresh, i);
+        if (setting_is_live(i) || is_learnt || settings_same(run->settings[0], fresh, i))
             continue;
         snprintf(line, sizeof line,
                  "%s.%s has changed: it takes effect when the agent is restarted",
@@ -246,6 +248,25 @@ static enum command_status serve(struct run *run, struct fault *fault)
     return run->way->ended ? run->way->ended(run->call->wishes) : COMMAND_DONE;
 }
 
+/* Asks the node for the kind of its chain, unless that is set. A configuration with an account is
+ * for a chain with a pause, whatever the node's application is called. */
+static void learn_chain_kind(struct settings *settings)
+{
+    static const enum setting asked_with[] = {SETTING_CHAIN_NODE, SETTING_CHAIN_OTHERS,
+                                              SETTING_CHAIN_CA_FILE, SETTING_COUNT};
+    struct fault unused;
+    if (!settings_is_default(settings, SETTING_CHAIN_KIND))
+        return;
+    struct settings *learnt = settings_part(settings, asked_with, &unused);
+    if (!learnt)
+        return;
+    zsys_handler_set(NULL); /* signals are ours */
+    session_learn_kind(learnt);
+    if (!settings_watches_only(learnt) || !settings_name_account(settings))
+        (void)!settings_copy(settings, learnt, SETTING_CHAIN_KIND, &unused);
+    settings_destroy(&learnt);
+}
+
 int run_agent(struct command_call *call, const struct run_way *way)
 {
     struct run *run = calloc(1, sizeof *run);
@@ -256,8 +277,10 @@ int run_agent(struct command_call *call, const struct run_way *way)
     run->settings[0] = call->settings;
     if (is_settled(run, call->settings, &call->fault) &&
         no_agent_check_user_may_run(call->settings, call->command->name, &call->fault) &&
-        is_set_up(call->settings, &call->fault))
+        is_set_up(call->settings, &call->fault)) {
+        learn_chain_kind(call->settings);
         status = serve(run, &call->fault);
+    }
     for (uint32_t i = 1; i <= run->version; i++)
         settings_destroy(&run->settings[i]);
     free(run);

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -22,6 +23,7 @@
 #include "node/binary/plan_info.h"
 #include "node/home/places.h"
 #include "node/command/checksum.h"
+#include "node/command/control.h"
 #include "node/command/dry_run.h"
 #include "node/command/patch.h"
 #include "node/command/prepare.h"
@@ -312,6 +314,42 @@ static int put_version_without_root(struct command_call *call)
     return put_version_in_place(call);
 }
 
+/* Returns the name of an upgrade that the agent's status has as pending, if `name` is that of none
+ * of them; or "". */
+static const char *find_other_pending_name(const json_t *status, const char *name)
+{
+    const json_t *proposals = json_object_get(status, "proposals");
+    const char *next = in_text(json_object_get(status, "upgrade"), "name");
+    bool is_pending = strcasecmp(next, name) == 0;
+    for (size_t i = 0; i < json_array_size(proposals); i++)
+        is_pending |= strcasecmp(in_text(json_array_get(proposals, i), "name"), name) == 0;
+    if (is_pending)
+        return "";
+    return *next ? next : in_text(json_array_get(proposals, 0), "name");
+}
+
+/* Asks a running agent which upgrade the operator's file or image could be for, while the command
+ * can still reach its socket. Most upgrades are not named like their release. */
+static int compare_with_pending_upgrade(struct command_call *call)
+{
+    struct prepare_wishes *args = call->wishes;
+    char word[SHELL_TEXT_MAX];
+    struct fault unused;
+    json_t *status = NULL;
+    if (call->command == &patch_placing || (!args->file && !args->image) ||
+        control_status(call->settings, COMMAND, &status, &unused) != CONTROL_HEARD)
+        return COMMAND_DONE;
+    const char *other = args->name ? find_other_pending_name(status, args->name) : "";
+    args->is_rescue = !*other && in_bool(json_object_get(status, "upgrade"), "stands");
+    if (*other && args->height == 0)
+        stderr_say(COMMAND,
+                   "warning: the pending upgrade is called %s: if this is its version, "
+                   "repeat the command with that --name",
+                   shell_quote_word(other, word));
+    json_decref(status);
+    return COMMAND_DONE;
+}
+
 static int run_upgrade_prepare(struct command_call *call)
 {
     const struct prepare_wishes *args = call->wishes;
@@ -399,9 +437,12 @@ static struct command_needs list_needs(const struct command_call *call)
                                   .no_data = true};
 }
 
-static const struct command_input input = {
-    options, settings_used, .wishes = sizeof(struct prepare_wishes),
-    .rights = COMMAND_AS_HOME_OWNER, .list_needs = list_needs};
+static const struct command_input input = {options,
+                                           settings_used,
+                                           .wishes = sizeof(struct prepare_wishes),
+                                           .rights = COMMAND_AS_HOME_OWNER,
+                                           .list_needs = list_needs,
+                                           .run_before = compare_with_pending_upgrade};
 
 const struct command upgrade_prepare = {
     COMMAND,

@@ -89,9 +89,25 @@ static struct agent_reason describe_suspicion(const struct agent *agent,
     char target[SHELL_TEXT_MAX];
     return reason_format(codes[answer->reason], true,
                          WAITS ", which %.100s: if the same version is the cause, run `stagger "
-                               "cancel`; if not, repeat `stagger reboot --to %s`",
+                               "cancel`; if not, %s repeat `stagger reboot --to %s`",
                          get_member_name(agent->group, answer->member), ailment,
+                         answer->reason == GROUP_WAIT_SUSPECT ? "repair that node, or"
+                                                              : "waiting does not help:",
                          shell_quote_word(runtime_target(agent->runtime), target));
+}
+
+static struct agent_reason describe_small_group(uint32_t keep)
+{
+    if (keep > 1)
+        return reason_format(codes[GROUP_TOO_SMALL], true,
+                             "this node can never be stopped: group.keep is %" PRIu32 ", and fewer "
+                             "members can take its place; lower that, or add to group.members",
+                             keep);
+    return reason_format(
+        codes[GROUP_TOO_SMALL], true,
+        "this node can never be stopped in a turn, as no member can take its "
+        "place: add one to group.members, or remove [group] on this host. "
+        "`stagger reboot --now` restarts it anyway, and cuts off what depends on it");
 }
 
 static struct agent_reason describe_own_ailment(const struct agent *agent)
@@ -169,10 +185,7 @@ struct agent_reason group_describe_answer(const struct agent *agent,
     case GROUP_WAIT_CLOCK:
         return describe_clock(group, answer->member);
     case GROUP_TOO_SMALL:
-        return reason_format(code, true,
-                             "this node can never be stopped: group.keep is %" PRIu32 ", and fewer "
-                             "members can take its place; lower that, or add to group.members",
-                             group->rule.terms.keep);
+        return describe_small_group(group->rule.terms.keep);
     case GROUP_NOT_LISTED:
         return describe_unlisted(group);
     case GROUP_LISTED_TWICE:

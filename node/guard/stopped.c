@@ -65,7 +65,7 @@ static bool has_maintenance_stopped_node(const struct agent *agent)
         return true;
     if (agent_is_follower(agent))
         return driver->starts;
-    return settings_watches_only(agent->settings) || agent->group;
+    return settings_watches_only(agent->settings) || agent->group || agent->turn.kept.stops_node;
 }
 
 static bool is_stop_expected(const struct agent *agent)

@@ -102,12 +102,13 @@ bool binary_lacks_command(const char *path, const char *command)
 
 /* Checks that the binary accepts the flags in `words`. `text` holds its help, and is overwritten. A flag that the help omits might be
  * hidden, so the binary is then run with the flags and --help. */
-static bool check_flags_known(const char *path, char *const *words, char *text, struct fault *fault)
+static bool check_flags_known(const char *path, char *const *words, char *text, int64_t timeout_ms,
+                              struct fault *fault)
 {
     static const char script[] = "\"$0\" \"$@\" --help 2>&1; :", unknown[] = "unknown flag: ";
     const char *argv[ARGS_MAX + 5] = {"/bin/sh", "-c", script, path};
     struct filter filter = {
-        .argv = (char *const *)argv, .timeout_ms = HELP_MS, .output = text, .room = HELP_MAX};
+        .argv = (char *const *)argv, .timeout_ms = timeout_ms, .output = text, .room = HELP_MAX};
     bool listed = true;
     size_t count = 0;
     for (; words[count] && count < ARGS_MAX; count++) {
@@ -138,13 +139,24 @@ static bool check_home_flag(const char *home, char *const *words, struct fault *
 bool binary_check_start_args(const char *path, const char *home, const char *args,
                              struct fault *fault)
 {
+    char **words = settings_words(args, NULL);
+    bool good = !words || check_home_flag(home, words, fault);
+    free(words);
+    return good && binary_check_runs(path, home, args, HELP_MS, fault);
+}
+
+bool binary_check_runs(const char *path, const char *home, const char *args, int64_t timeout_ms,
+                       struct fault *fault)
+{
     static const char script[] = "\"$0\" help \"$1\" --home \"$2\" 2>&1; [ $? -lt 126 ] || "
                                  "printf '\\n" DOES_NOT_RUN "'";
     char **words = settings_words(args, NULL), *text = calloc(1, HELP_MAX + 1);
     const char *argv[] = {"/bin/sh", "-c", script, path, words ? *words : NULL, home, NULL};
     struct filter filter = {
-        .argv = (char *const *)argv, .timeout_ms = HELP_MS, .output = text, .room = HELP_MAX};
-    bool good = !words || check_home_flag(home, words, fault);
+        .argv = (char *const *)argv, .timeout_ms = timeout_ms, .output = text, .room = HELP_MAX};
+    bool good = !words || !*words || words[1] || !strstr(*words, " -") ||
+                fault_set(fault, "the node would get all of its arguments as one word: remove the "
+                                 "quotation marks around them");
     assert(text);
     if (good && words && *words && **words != '-' && filter_run(&filter, NULL)) {
         if (strstr(text, "\n" DOES_NOT_RUN))
@@ -153,7 +165,7 @@ bool binary_check_start_args(const char *path, const char *home, const char *arg
         else if (strstr(text, "Unknown help topic"))
             good = fault_set(fault, "%.200s has no command `%.50s`", path, *words);
         else
-            good = check_flags_known(path, words, text, fault);
+            good = check_flags_known(path, words, text, timeout_ms, fault);
     }
     free(text);
     free(words);

@@ -2,6 +2,8 @@
 #ifndef STAGGER_NODE_HOME_BINARY_CHECK_H
 #define STAGGER_NODE_HOME_BINARY_CHECK_H
 
+#include <stdint.h>
+
 #include "proto/base/fault.h"
 
 /* Checks by its first bytes that a file is a script, or an ELF binary for this machine. */
@@ -18,5 +20,9 @@ bool binary_lacks_command(const char *path, const char *command);
  * nothing. A binary that does not answer within ten seconds passes. */
 MUST_CHECK bool binary_check_start_args(const char *path, const char *home, const char *args,
                                         struct fault *fault);
+
+/* Does the same without looking at the home, and waits at most `timeout_ms` for each answer. */
+MUST_CHECK bool binary_check_runs(const char *path, const char *home, const char *args,
+                                  int64_t timeout_ms, struct fault *fault);
 
 #endif

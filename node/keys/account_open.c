@@ -33,9 +33,12 @@ bool account_way(const struct settings *settings, enum setting *way, struct faul
     return fault_set(
         fault,
         "%s; pass one of --key NAME, --key-file FILE, --signer COMMAND, or set one of key, "
-        "key_file, signer in [account]",
+        "key_file, signer in [account]%s",
         named ? "several keys are set in one place, so it is not clear which one signs"
-              : "no key is named");
+              : "no key is named",
+        named == 0 && settings_is_default(settings, SETTING_CHAIN_KIND)
+            ? "; with chain.kind = cosmos, the agent needs none"
+            : "");
 }
 
 bool passphrase_of_settings(const struct settings *settings, struct passphrase_source *source,

@@ -43,6 +43,7 @@ install(CODE "
 # --- the role for Ansible ---
 
 install(DIRECTORY "${here}/ansible" DESTINATION "${CMAKE_INSTALL_DATADIR}/stagger")
+install(PROGRAMS "${here}/keep-image" DESTINATION "${CMAKE_INSTALL_DATADIR}/stagger")
 
 # --- the core for other programs: stagger::coord, coord/example ---
 

@@ -85,6 +85,9 @@ const char *limits_find_idle_limit(const struct settings *settings)
                             settings_whole(settings, SETTING_LIMITS_FAILURES_MAX) > 0;
     bool watches = settings_watches_only(settings);
     bool gossips = !watches && !settings_bool(settings, SETTING_GOSSIP_OFF);
+    if (watches && settings_given(settings, SETTING_CHARTER_RESERVE) &&
+        settings_whole(settings, SETTING_CHARTER_RESERVE) > 0)
+        return "charter.reserve has no effect on this chain, unless it is 0";
     if (has_domain_max && watches)
         return "limits.domain_max has no effect on this chain, where agents do not gossip; to keep "
                "your own nodes from going down together, make them a [group]";

@@ -48,8 +48,8 @@ bool agent_is_away(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     bool has_no_pause = settings_watches_only(agent->settings) || agent_is_follower(agent);
-    bool stops = (has_no_pause || agent->group) && m->step == STEP_STOP && agent->runtime &&
-                 runtime_traits(agent->runtime)->starts;
+    bool stops = (has_no_pause || agent->group || agent->turn.kept.stops_node) &&
+                 m->step == STEP_STOP && agent->runtime && runtime_traits(agent->runtime)->starts;
     return m->state == COORD_OFFLINE && !stops;
 }
 

@@ -86,7 +86,8 @@ static uint32_t combine_flags(const struct agent *agent)
 {
     return (uint32_t)agent->owner.owes_start | (uint32_t)agent->owner.is_lent << 1 |
            (uint32_t)agent->turn.kept.is_in_maintenance << 2 |
-           (uint32_t)agent->turn.kept.is_held << 3 | agent->node.held_back_by << 4;
+           (uint32_t)agent->turn.kept.is_held << 3 | (uint32_t)agent->turn.kept.stops_node << 4 |
+           agent->node.held_back_by << 5;
 }
 
 void agent_load_record(struct agent *agent)
@@ -98,6 +99,7 @@ void agent_load_record(struct agent *agent)
     agent->owner.owes_start = in_bool(file, "owes_start");
     agent->owner.is_lent = in_bool(file, "lent");
     agent->turn.kept.is_held = in_bool(file, "held");
+    agent->turn.kept.stops_node = in_bool(file, "stops_node");
     node->held_back_by = (uint32_t)in_number(file, "held_back_by");
     agent->turn.kept.is_in_maintenance = json_is_object(maintenance);
     agent->turn.kept.expected_ms = in_number(maintenance, "expected_ms");
@@ -154,13 +156,14 @@ static json_t *build_record_json(const struct agent *agent)
                               ? json_pack("{s:o, s:I}", "reason", json_text(agent->turn.reason),
                                           "expected_ms", (json_int_t)agent->turn.kept.expected_ms)
                               : NULL;
-    return json_pack("{s:o, s:o, s:o, s:b, s:b, s:b, s:o?, s:i, s:o}", "era",
+    return json_pack("{s:o, s:o, s:o, s:b, s:b, s:b, s:o?, s:i, s:o, s:o*}", "era",
                      json_number(owner->requests.era), "versions",
                      build_versions_json(&owner->versions), "watch",
                      build_watch_json(&owner->versions.watch), "owes_start", owner->owes_start,
                      "lent", owner->is_lent, "held", agent->turn.kept.is_held, "maintenance",
                      maintenance, "held_back_by", (int)agent->node.held_back_by, "requests",
-                     build_requests_json(&owner->requests));
+                     build_requests_json(&owner->requests), "stops_node",
+                     agent->turn.kept.stops_node ? json_true() : NULL);
 }
 
 void agent_save_record(struct agent *agent)

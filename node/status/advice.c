@@ -1,5 +1,6 @@
 /* Builds the advice that several concerns have in common, and checks each remedy before it is
  * shown (invariant `safe-advice`). */
+#include <inttypes.h>
 #include <string.h>
 
 #include "node/guard/guard.h"
@@ -8,6 +9,7 @@
 #include "node/status/concern.h"
 #include "node/status/status.h"
 #include "node/backup/swap.h"
+#include "node/upgrade/versions.h"
 
 /* A node that works can need this long, and so many blocks, for its first signature. */
 #define FIRST_SIGNATURE_MS 30000
@@ -42,8 +44,28 @@ static struct advice advise_if_safe(const struct agent *agent, struct shell_line
                                           : (struct advice){.text = ""};
 }
 
+/* Advises the version that the node's data need, if it has said that the present one has come too
+ * early. A patch on trial is rolled back instead. */
+static struct advice advise_earlier_version(const struct agent *agent)
+{
+    const struct guard_cause *cause = &agent->guard.cause;
+    const char *const texts[] = {agent->node.trouble,
+                                 cause->line.kind != FAILURE_NONE ? cause->line.text : "",
+                                 guard_is_crashing(agent) ? cause->last_exit : "",
+                                 agent_turn_cannot_start(agent) ? agent->node.failure : ""};
+    for (size_t i = 0; i < sizeof texts / sizeof *texts && !guard_is_patch_on_trial(agent); i++) {
+        const struct shell_line line = versions_advise_earlier(agent, texts[i]);
+        if (shell_has_command(&line))
+            return advise_if_safe(agent, line, VERSIONS_EARLIER_EFFECT);
+    }
+    return (struct advice){.text = ""};
+}
+
 struct advice advise_restart(const struct agent *agent)
 {
+    const struct advice earlier = advise_earlier_version(agent);
+    if (*earlier.text)
+        return earlier;
     if (guard_is_signer_away(agent))
         return (struct advice){.text = "bring its remote signer back, as no restart helps before"};
     if (guard_suspects_spare(agent))
@@ -157,6 +179,9 @@ struct advice advise_on_no_signature(const struct agent *agent)
 
 struct advice advise_start(const struct agent *agent)
 {
+    const struct advice earlier = advise_earlier_version(agent);
+    if (*earlier.text)
+        return earlier;
     const char *home = place_home(agent->settings);
     bool needs_check = agent->guard.signing.is_file_lower || (home && swap_is_pending(home)) ||
                        agent->owner.life.stage == LIFE_RETURNING || agent->node.step != STEP_NONE;
@@ -185,14 +210,38 @@ static void on_unused_version_found(void *owner, const char *name)
     snprintf(all->name, sizeof all->name, "%s", name);
 }
 
+/* Advises handing a halt over to the agent, which can take one only from app.toml. `name` is NULL
+ * if the next version is not known. */
+static struct advice advise_handing_halt_over(const struct agent *agent, const char *name)
+{
+    const char *home = place_home(agent->settings);
+    uint64_t height = 0;
+    char number[24];
+    if (!home || !versions_are_switched(agent->settings, NULL) ||
+        agent->owner.life.stage == LIFE_FINAL || halt_settings_read_time(agent->settings) > 0 ||
+        !halt_settings_read_file(home, &height, NULL) || height == 0 ||
+        height != halt_settings_read_height(agent->settings))
+        return (struct advice){.text = ""};
+    snprintf(number, sizeof number, "%" PRIu64, height);
+    struct shell_line line = SHELL_LINE("stagger", "upgrade", "prepare", "--name",
+                                        name ? name : "NAME", "--height", number);
+    if (!name) {
+        bool takes_image = runtime_driver(agent->settings)->takes_image;
+        shell_add_word(&line, takes_image ? "--image" : "--file");
+        shell_add_word(&line, takes_image ? "IMAGE" : "FILE");
+    }
+    return remedy_advise(line, " does both for you");
+}
+
 struct advice advise_next_version(const struct agent *agent)
 {
     struct candidates all = {.agent = agent};
     if (runtime_driver(agent->settings)->keeps_tree)
         halt_settings_list_unused_versions(agent->settings, agent->guard.progress.height,
                                            on_unused_version_found, &all);
-    if (all.count != 1)
-        return (struct advice){.text = ""};
+    const struct advice whole = advise_handing_halt_over(agent, all.count == 1 ? all.name : NULL);
+    if (*whole.text || all.count != 1)
+        return whole;
     return advise_if_safe(agent, SHELL_LINE("stagger", "reboot", "--to", all.name),
                           " installs the only new version in cosmovisor/upgrades");
 }

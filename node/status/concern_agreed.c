@@ -44,6 +44,7 @@ static void report_missed_height(const struct agent *agent, const struct agreed_
                                  struct concerns *all)
 {
     const struct height_plan *plan = &summary->record->plan;
+    char name[SHELL_TEXT_MAX];
     const struct advice install =
         summary->can_name_it
             ? remedy_advise(SHELL_LINE("stagger", "reboot", "--to", plan->name),
@@ -57,8 +58,11 @@ static void report_missed_height(const struct agent *agent, const struct agreed_
                                    name_case(summary->record, true, about), 0,
                                    "its node did not halt at height %" PRIu64 " for upgrade %.60s, "
                                    "and still runs the old version: %s; if its app hash differs "
-                                   "then, it needs data from before that height",
-                                   plan->height, plan->name, install.text),
+                                   "then, restore no backup: load a snapshot from after that "
+                                   "height in a maintenance, and end that with `stagger reboot "
+                                   "--to %s --end-maintenance`",
+                                   plan->height, plan->name, install.text,
+                                   shell_quote_word(plan->name, name)),
                        install.remedy);
 }
 

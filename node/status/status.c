@@ -72,7 +72,8 @@ static const char *describe_offline_state(const struct agent *agent,
                                           const struct validator_status *status)
 {
     bool by_hand = agent->core.memory.errand == ERRAND_MAINTENANCE;
-    bool agent_stops = settings_watches_only(agent->settings) || agent->group;
+    bool agent_stops =
+        settings_watches_only(agent->settings) || agent->group || agent->turn.kept.stops_node;
     if (agent_stops && agent->core.memory.step == STEP_STOP) {
         if (agent->node.lapsed_ms)
             return "a hook took too long: the node keeps running until the next turn";

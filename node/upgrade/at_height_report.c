@@ -186,7 +186,12 @@ static void describe_failure(const struct agent *agent, char *text, size_t size)
     const struct shell_line bring = versions_advise(agent, plan->name);
     char line[SHELL_TEXT_MAX];
     int used = 0;
-    if (is_on_trial(agent) && !at_height_is_switching(agent))
+    if (versions_advise_earlier(agent, at_height->failure.text).count > 0)
+        snprintf(text, size,
+                 "upgrade %.60s at height %" PRIu64 " has come too early for the node's data: "
+                 "`%s`" VERSIONS_EARLIER_EFFECT,
+                 plan->name, plan->height, shell_write_line(&bring, line));
+    else if (is_on_trial(agent) && !at_height_is_switching(agent))
         snprintf(text, size,
                  "upgrade %.60s at height %" PRIu64 " does not work here: %.200s; bring a binary "
                  "that works, and it is used at once: `%s` (the previous one cannot follow this "

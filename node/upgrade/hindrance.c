@@ -1,2 +1,77 @@
-/* Finds what keeps a host from being ready. */
-#include "proto/base/fault.h"
+#include "node/upgrade/hindrance.h"
+
+#include <string.h>
+
+#include "node/base/json_value.h"
+#include "node/base/node_options.h"
+#include "node/home/places.h"
+#include "node/upgrade/internal.h"
+
+static void append_sentence(json_t *upgrade, const char *key, const char *sentence)
+{
+    char text[2 * UPGRADE_TEXT_MAX];
+    const char *before = in_text(upgrade, key);
+    text_fit(text, sizeof text, "%s%s%s", before, *before ? "; " : "", sentence);
+    json_set(upgrade, key, json_text(text));
+}
+
+/* Without the key `needs`, `text` says that the binary is missing, and that has to stay in sight. */
+static void add_hindrance(json_t *upgrade, bool is_proven, const char *sentence)
+{
+    if (!is_proven)
+        append_sentence(upgrade, "warning", sentence);
+    else if (json_object_get(upgrade, "needs") || !in_bool(upgrade, "lacks_binary"))
+        append_sentence(upgrade, "needs", sentence);
+    append_sentence(upgrade, "text", sentence);
+}
+
+/* Returns whether the new version would find the validator's signature in its latest blocks, and
+ * exit. A turn waits until they are past, and a fork begins without blocks. */
+static bool would_exit_for_own_signature(const struct agent *agent, const json_t *upgrade)
+{
+    const struct query_plan *halt = plan_find_scheduled(agent, METHOD_HALT);
+    const char *home = place_home(agent->settings);
+    bool keeps_blocks =
+        halt ? strcmp(chain_upgrade_kind(halt), "switch") == 0 : in_number(upgrade, "height") > 0;
+    return keeps_blocks && home && !agent_is_follower(agent) &&
+           node_options_read_double_sign_check(home) > 0;
+}
+
+static void add_replaced_binary(const struct agent *agent, json_t *upgrade)
+{
+    enum fetch_change change = ready_get_change(agent->upgrade->program.ready);
+    char sentence[UPGRADE_TEXT_MAX], name[SHELL_TEXT_MAX];
+    if (change == FETCH_AS_PREPARED)
+        return;
+    text_fit(sentence, sizeof sentence,
+             "its binary was replaced after it had been prepared: bring the right one with "
+             "`stagger upgrade prepare --name %s --file FILE`",
+             shell_quote_word(in_text(upgrade, "name"), name));
+    add_hindrance(upgrade, change == FETCH_REPLACED_DESPITE_CHECKSUM, sentence);
+    if (change == FETCH_REPLACED_DESPITE_CHECKSUM)
+        json_set(upgrade, "lacks_binary", json_true());
+}
+
+static bool is_still_to_come(const struct agent *agent, const json_t *upgrade)
+{
+    bool has_date = in_number(upgrade, "height") > 0 || json_object_get(upgrade, "left_ms");
+    bool is_dropped =
+        strcmp(in_text(upgrade, "kind"), "agreed") == 0 && agent->node.agreed.height == 0;
+    return has_date && !is_dropped && !in_bool(upgrade, "stands") && !agent_is_in_upgrade(agent) &&
+           in_number(upgrade, "first") == 0;
+}
+
+void hindrance_add_to_report(const struct agent *agent, json_t *upgrade)
+{
+    const struct start_findings *findings = &agent->node.findings;
+    if (!is_still_to_come(agent, upgrade))
+        return;
+    if (*findings->of_host)
+        add_hindrance(upgrade, !findings->can_be_repaired, findings->of_host);
+    if (would_exit_for_own_signature(agent, upgrade))
+        add_hindrance(upgrade, true,
+                      "double_sign_check_height would make the new version exit: set it to 0 in "
+                      "the node's config.toml, which needs no restart, and set it again after the "
+                      "upgrade");
+    add_replaced_binary(agent, upgrade);
+}

@@ -14,7 +14,8 @@
 #include "node/chain/proposals.h"
 #include "node/driver/binary_command.h"
 
-#define OVERRULE "pass --force if the network has skipped that upgrade"
+#define OVERRULE                                                                                   \
+    "pass --force if the network has skipped that upgrade, or the data are from before it"
 
 /* Returns whether `target` is the plan's name in any case, or the image that is installed for it. */
 static bool is_version_of_plan(const struct agent *agent, const char *name, const char *target)

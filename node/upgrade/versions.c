@@ -10,7 +10,9 @@
 #include "node/base/rights.h"
 #include "node/driver/preupgrade.h"
 #include "node/guard/guard.h"
+#include "node/base/json_value.h"
 #include "node/home/places.h"
+#include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
 
 #define FINGERPRINT_DIGITS 15 /* of an image's id */
@@ -312,8 +314,48 @@ static bool has_folders(const struct next_binary *program)
     return program->has_tree && disk_allows(path, F_OK);
 }
 
+/* Returns the history's latest entry of the upgrade whose name a message of the node quotes, or
+ * NULL. A log in JSON has a backslash before each quotation mark. */
+static const json_t *find_quoted_upgrade(const json_t *history, const char *message)
+{
+    const char *name = message + strcspn(message, "\"");
+    name += *name != '\0';
+    size_t length = strcspn(name, "\\\"");
+    for (size_t i = json_array_size(history); i-- > 0;) {
+        const char *known = in_text(json_array_get(history, i), "name");
+        if (strlen(known) == length && strncmp(known, name, length) == 0)
+            return json_array_get(history, i);
+    }
+    return NULL;
+}
+
+struct shell_line versions_advise_earlier(const struct agent *agent, const char *failure)
+{
+    const char *message = strstr(failure, "BINARY UPDATED BEFORE TRIGGER");
+    const struct next_binary *program = &agent->upgrade->program;
+    char path[COSMOVISOR_PATH_MAX];
+    if (!message || !agent->runtime || !runtime_traits(agent->runtime)->starts)
+        return (struct shell_line){.count = 0};
+    json_t *history = history_read(agent_dir(agent), NULL);
+    const char *version = in_text(find_quoted_upgrade(history, message), "from");
+    if (*version && program->has_tree && !cosmovisor_binary(&program->tree, version, path, NULL))
+        version = COSMOVISOR_GENESIS; /* of which the history has the number that it reports */
+    if (runtime_is_installed(agent->runtime, version)) /* a patch has brought the upgrade early */
+        version = agent->owner.life.way_back.previous;
+    else if (!program->has_tree)
+        version = "";
+    const struct shell_line line =
+        SHELL_LINE("stagger", "reboot", "--to", *version ? version : "VERSION", "--force");
+    json_decref(history);
+    return line;
+}
+
 struct shell_line versions_advise(const struct agent *agent, const char *name)
 {
+    const struct shell_line earlier =
+        versions_advise_earlier(agent, agent->upgrade->at_height.failure.text);
+    if (shell_has_command(&earlier))
+        return earlier;
     if (find_in_inner_tree(agent, name) != READY_NOTHING)
         return SHELL_LINE("stagger", "upgrade", "prepare", "--name", name, "--file", "FILE");
     if (runtime_driver(agent->settings)->takes_image)

@@ -70,4 +70,11 @@ bool versions_are_unseen(const struct agent *agent);
  * only his own means can. */
 struct shell_line versions_advise(const struct agent *agent, const char *name);
 
+/* Returns the command that installs the version from before an upgrade, if `failure` is the node's
+ * message that its data have not reached that upgrade yet. Otherwise the command is empty. */
+struct shell_line versions_advise_earlier(const struct agent *agent, const char *failure);
+
+#define VERSIONS_EARLIER_EFFECT                                                                    \
+    " installs the version that these data need; the upgrade is repeated at its height"
+
 #endif

@@ -28,7 +28,7 @@ class Restart(Case):
         agent = self.start_validator("v9")
         self.expect(agent, 0, "", "hold")
         self.expect(agent, 0, "", "reboot", "--to", "v9")
-        self.expect(agent, 1, "neither --to", "reboot", "--now", "--to", "v9")
+        self.expect(agent, 1, "only with --to", "reboot", "--now", "--end-maintenance")
         pid = self.net.pid(0)
         status, said = agent.command("reboot", "--now", "--wait")
         self.assertEqual(status, 0, said)

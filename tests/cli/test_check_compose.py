@@ -3,12 +3,12 @@
     pytest tests/cli/test_check_compose.py
 """
 import os
-import re
+import subprocess
 
 from tests import SOURCE
 from tests.cli.test_setup import Host, describe_container
 
-KEEP_IMAGE = re.findall(r"(?s)```sh\n(#!/bin/sh\n# usage: keep-image .*?)```", (SOURCE / "node/guide/DOCKER.md").read_text())[0]
+KEEP_IMAGE = (SOURCE / "node/package/keep-image").read_text()
 DOCKER = """#!/bin/sh
 cd "$(dirname "$0")/../srv" || exit
 case "$*" in
@@ -42,6 +42,17 @@ class Compose(Host):
 
     def assert_no_risk(self, hook: str) -> None:
         self.assertNotRegex(self.read_line(hook), "(?i)^(warning|FAILED)|compose ")
+
+    def test_the_line_that_setup_prints_makes_the_hook(self) -> None:
+        notes = self.setup_host("--dry-run", "--chain", "cosmos")["notes"]
+        self.assertIn("/share/stagger/keep-image --enable node --config ", " ".join(notes))
+        self.put("srv/.env", "NODE_IMAGE=old\n")
+        inspect = f'case $3 in *Labels*) echo {self.root}/srv ;; *) echo node:v1 ;; esac'
+        for name, text in (("docker", inspect), ("chgrp", ""), ("stagger", 'echo "$6"')):
+            self.put(f"mocks/{name}", f"#!/bin/sh\n{text}\n", 0o755)
+        said = subprocess.check_output([self.script, "--enable", "node"], text=True,
+                                       env={"PATH": f"{self.root}/mocks:{os.environ['PATH']}"})
+        self.assert_no_risk(said.splitlines()[0])
 
     def test_without_a_hook_for_it(self) -> None:
         notify = self.put("bin/notify", '#!/bin/sh\n. /srv/.env\necho "started $NODE_IMAGE" | mail "$OPERATOR"\n', 0o755)

@@ -1,5 +1,8 @@
 """Breaks each thing that `stagger check` has a line for, sees that line fail, follows its advice, and sees it pass.
 
+While it is broken, `stagger reboot` is typed too, and the host's readiness for an upgrade is read:
+only what keeps the node from starting can change those.
+
 The rows share one devnet and one agent, which is why each ends with everything repaired. A new line of `check` needs a row:
 test_check.py fails without one.
 """
@@ -54,8 +57,30 @@ class Host:
             "chain.node": self.rpc.here, "process.backups": 2, "process.backup_dir": self.backups, "notify.command": world.tools / "page",
             "hooks.post_start": self.hook, "process.grace": "1s", "group.slot": "20s", "group.trial": "1s", "group.validators": members,
             "group.members": members})
+        world.bring(0, "v1.6")
         world.ready(0)
         assert world.run(0, "stagger notify --test").returncode == 0
+        info = json.dumps({"binaries": {"any": f"{self.rpc.here}/node?checksum=sha256:{'a' * 64}"}})
+        world.tx([1], "propose-upgrade", "--name", "v1.6", "--height", "100000", "--info", info)
+        world.tx([2], "approve-upgrade", "--name", "v1.6")
+        self.await_readiness(is_ready=True)
+
+    def await_readiness(self, is_ready):
+        def is_so(status):
+            upgrade = status["upgrade"]
+            return upgrade and is_ready == (upgrade["program"] == "ready" and not upgrade.get("needs"))
+        poll(lambda: is_so(self.agent.status()), f"ready is {is_ready}", PATIENCE_S, 1)
+
+    def try_reboot(self, is_refused, says):
+        """Types `reboot` and its dry run during a hold, and takes the request back."""
+        was_held = self.agent.status()["held"]
+        self.agent.command("hold")
+        for words in (["--dry-run"], []):
+            status, said = self.agent.command("reboot", *words)
+            assert status == (2 if is_refused else 0), said
+            assert not is_refused or re.search(says, said), said
+        self.agent.command("cancel")
+        self.agent.command("hold" if was_held else "unhold")
 
     def await_line(self, topic, result, says=""):
         """Returns the text of the line once it has this result."""
@@ -164,16 +189,19 @@ def member_is_down(host):
     return lambda: host.net.node("start", 6)
 
 
-@row("upgrade", "note", "double_sign_check_height")
+@row("upgrade", "warning", "double_sign_check_height.*set it again")
 def node_would_refuse_an_upgrade(host):
     return host.edit_file("config/config.toml", lambda text: text.replace("check_height = 0", "check_height = 5"))
 
 
 @row("upgrade", "warning", "upgrade prepare")
 def upgrade_lacks_its_binary(host):
-    host.world.tx([1], "propose-upgrade", "--name", "v1.6", "--height", "100000")
-    host.world.tx([2], "approve-upgrade", "--name", "v1.6")
-    host.net.hand("program", str(host.net.home / "new"), "--software", "v1.6")
+    return host.world.program_of(0, "v1.6").rename(host.net.home / "new")
+
+
+@row("upgrade", "warning", "was replaced after it had been prepared")
+def prepared_binary_is_replaced(host):
+    host.edit_file(host.world.program_of(0, "v1.6"), lambda text: text + "# a different build\n")
     return host.net.home / "new"
 
 
@@ -208,6 +236,9 @@ def disk_fills_up(host):
     return (folder / "filler").unlink
 
 
+CANNOT_START = (hook_is_missing, node_key_is_empty, key_is_missing, table_is_repeated)
+
+
 @pytest.fixture(scope="module", name="host")
 def start_host():
     with World("dcl") as world:
@@ -219,6 +250,10 @@ def test_a_line_fails_and_its_remedy_helps(host, one):
     host.await_line(one.topic, "ok")
     work = one.breaks(host)
     text = host.await_line(one.topic, one.result, one.says)
+    if one.breaks not in (agent_is_stopped, node_is_paused):
+        host.try_reboot(one.breaks in CANNOT_START, one.says)
+        host.await_readiness(one.breaks not in (*CANNOT_START, backup_folder_is_missing)
+                             and one.topic != "upgrade")
     command = re.search("`(.*?)`", text)[1]
     if isinstance(work, Path):
         command = command.replace("FILE", str(work))

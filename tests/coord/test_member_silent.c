@@ -145,6 +145,17 @@ static void a_force_needs_no_permit(void **state)
     assert_false(coord_memory(&w->core)->forced);
 }
 
+static void a_forced_reboot_needs_no_permit_and_no_unpause(void **state)
+{
+    (void)state;
+    struct member_world *w = begin_open_chain();
+    world_command(w, COMMAND_FORCE_REBOOT, WORLD_WORK_MS);
+    assert_false(w->node.up);
+    run_until_rest(w);
+    assert_true(w->node.up);
+    assert_false(coord_memory(&w->core)->forced);
+}
+
 /* A forced pause is refused if it would stop the chain. A validator that is down stays in the
  * set, so four of five must sign. */
 static void a_force_stops_no_chain(void **state)
@@ -379,12 +390,12 @@ static uint32_t random_below(uint64_t *chance, uint32_t sides)
 static void inject_random_trouble(struct member_world *w, uint64_t *chance)
 {
     uint32_t what = random_below(chance, 12);
-    if (what < COMMAND_COUNT && w->alive)
+    if (what <= COMMAND_CANCEL && w->alive)
         world_command(w, (enum coord_command)what, WORLD_WORK_MS);
-    else if (what == COMMAND_COUNT)
+    else if (what == COMMAND_CANCEL + 1)
         world_fail_step(w, (enum coord_step_kind)(1 + random_below(chance, STEP_RESTORE)),
                         random_below(chance, 4));
-    else if (what == COMMAND_COUNT + 1 && w->alive)
+    else if (what == COMMAND_CANCEL + 2 && w->alive)
         w->crash_after = random_below(chance, 10);
     else if (!w->alive)
         world_start(w, random_below(chance, 3) ? JOURNAL_KEPT : JOURNAL_NONE);
@@ -436,6 +447,7 @@ int main(void)
         TEST(whoever_is_held_leaves_it_unused),
         TEST(work_by_hand_lasts_until_it_is_ended),
         TEST(a_force_needs_no_permit),
+        TEST(a_forced_reboot_needs_no_permit_and_no_unpause),
         TEST(a_force_stops_no_chain),
         TEST(a_stop_that_fails_needs_another_permit),
         TEST(what_does_not_run_is_undone),

@@ -52,6 +52,7 @@ class Install(Case):
             self.assertIn(f"\n{line}\n", further)
         for path in ("etc/stagger/agent.conf", "share/man/man1/stagger-run.1", "share/man/man5/agent.conf.5",
                      "share/bash-completion/completions/stagger", "share/zsh/site-functions/_stagger", "share/doc/stagger/README.md",
+                     "share/stagger/keep-image",
                      "share/stagger/ansible/stagger/tasks/main.yml", "share/stagger/ansible/stagger/files/install.sh"):
             self.assertTrue((prefix / path).stat().st_size, path)
 

@@ -6,10 +6,10 @@ The Engine, Compose and the nodes (Cosmos SDK 0.50) are real. A second validator
 open draw, so `runtime.signs_on` gives them.
 """
 import json
+import os
 import re
-import shlex
+import shutil
 import subprocess
-import textwrap
 
 from tests import SOURCE
 from tests.real.driver_hosts import (
@@ -52,13 +52,10 @@ def follow_guide(host: ComposeHost) -> None:
     """Types the guide's commands, with the folders, the container and the Engine of this host."""
     host.write_file(find_in_guide(r"    image: (.*)"))
     (host.folder / ".env").write_text(OTHER_VARIABLES)
-    (host.folder / "keep-image").write_text(find_in_guide(r"(?s)```sh\n(.*?)```"))
-    for line in textwrap.dedent(find_in_guide(r"\n\n((?:    sudo .*\n)+)")).splitlines():
-        line = re.sub("/srv/node|/usr/local/bin", str(host.folder), line).replace(" node ", f" {host.container} ")
-        words = shlex.split(line.removeprefix("sudo "))
-        if words[0] == "stagger":
-            words = host.format_command(*words[1:], "--node-home", str(host.home), *host.list_setup_options())
-        host.run(*words)
+    script = shutil.copy(SOURCE / "node/package/keep-image", host.folder)
+    setup = host.format_command("setup", "--node-home", str(host.home), *host.list_setup_options())
+    host.run("env", f"PATH={os.path.dirname(setup[0])}:{os.environ['PATH']}", script, "--enable",
+             host.container, *setup[2:])
 
 
 def check_hook_as_service(host: ComposeHost) -> None:

@@ -1,0 +1,15 @@
+/* Says what an operator should know of a restart or a patch that is accepted. */
+#ifndef STAGGER_NODE_AGENT_WARNINGS_H
+#define STAGGER_NODE_AGENT_WARNINGS_H
+
+#include "node/agent/desk.h"
+
+/* Returns the warnings about a request or its dry run, as a new JSON array of sentences. Call it
+ * after precheck_judge_request(), and before the request is carried out. */
+json_t *warnings_list_for_request(const struct agent *agent, const struct agent_request *request);
+
+/* Appends `warnings`, which it takes over, to the array `key` of an answer that is no refusal.
+ * Returns that answer. */
+json_t *warnings_add_to_answer(json_t *answer, const char *key, json_t *warnings);
+
+#endif

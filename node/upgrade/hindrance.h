@@ -1,0 +1,14 @@
+/* Finds what keeps a host from being ready for an upgrade although it has a binary that runs. That
+ * changes what is shown and sent. The switch still happens, and the ladder's state is unchanged. */
+#ifndef STAGGER_NODE_UPGRADE_HINDRANCE_H
+#define STAGGER_NODE_UPGRADE_HINDRANCE_H
+
+#include <jansson.h>
+
+struct agent;
+
+/* Adds each hindrance to `text` of an upgrade that is still to come, and to `needs`; or to `warning`
+ * if it proves nothing. */
+void hindrance_add_to_report(const struct agent *agent, json_t *upgrade);
+
+#endif

@@ -1,0 +1,144 @@
+"""Tests the checks before a stop, and the commands that stop a node without a wait."""
+import json
+import re
+from pathlib import Path
+
+import pytest
+
+from tests.runbook.world import World
+
+TYPO = 'pruning = "default\n'
+
+
+@pytest.fixture(name="world")
+def start_world(request):
+    with World(getattr(request, "param", "kira")) as world:
+        world.devnet(validators=5)
+        yield world
+
+
+def expect(agent, status, pattern, line):
+    result, said = agent.command(*line.split())
+    assert result == status and re.search(pattern, said, re.DOTALL), said + agent.tail()
+
+
+def start_agent(world, *versions, **settings):
+    agent = world.ready(0, world.in_its_hands(0, *versions, **settings))
+    world.net.next_blocks(10, 1)
+    return agent
+
+
+def read_version(world):
+    return (world.net.home_of(0) / "cosmovisor/current").resolve().name
+
+
+def test_a_request_waits_for_the_repair_and_force_insists(world):
+    agent, file = start_agent(world, "v2"), world.net.home_of(0) / "config/app.toml"
+    pid = world.net.pid(0)
+    expect(agent, 0, "", "reboot")
+    file.write_text(TYPO)
+    world.wait_for("its restart waits.*app.toml, line 1", 20)
+    world.net.next_blocks(40, 1)
+    assert world.net.pid(0) == pid and agent.status()["signing"]
+    for line in ("reboot", "reboot --dry-run", "reboot --to v2", "reboot --now --to v2"):
+        expect(agent, 2, "app.toml, line 1.*--force", line)
+    file.write_text("")
+    expect(agent, 0, "", "wait")
+    assert world.net.pid(0) != pid
+    file.write_text(TYPO)
+    expect(agent, 0, "warning: the node cannot start again", "reboot --to v2 --force --wait")
+    expect(agent, 0, "", "rollback --wait")
+    assert read_version(world) == "genesis"
+
+
+def test_a_turn_is_given_back_after_the_pause(world):
+    agent = start_agent(world)
+    pid = world.net.pid(0)
+    expect(agent, 0, "", "reboot")
+    agent.until(lambda status: status["state"] == "PAUSING", "it pauses")
+    (world.net.home_of(0) / "config/app.toml").write_text(TYPO)
+    agent.says("giving this turn back")
+    since = world.head()
+    world.until(lambda: world.signs(since), "it signs again")
+    assert world.net.pid(0) == pid and world.shows("its restart waits")
+
+
+def test_a_hook_might_repair_it(world):
+    agent = start_agent(world, hooks__pre_start="true")
+    (world.net.home_of(0) / "config/app.toml").write_text(TYPO)
+    expect(agent, 0, "warning: .*unless your hook.*app.toml", "reboot --wait")
+
+
+def test_a_broken_binary_can_be_patched(world):
+    agent = start_agent(world, "v2")
+    world.program_of(0).write_text('#!/bin/sh\nexec /no/such/loader "$@"\n')
+    expect(agent, 2, "does not run here", "reboot")
+    expect(agent, 0, "", "reboot --to v2 --wait")
+
+
+def test_check_has_the_agents_environment(world):
+    world.ready(0, world.in_its_hands(process__backups=None), UNSAFE_SKIP_BACKUP="true")
+    lines = json.loads(world.run(0, "stagger check --json").stdout)["checks"]
+    assert "none is made" in next(line["text"] for line in lines if line["topic"] == "backup")
+
+
+@pytest.mark.parametrize("world", ["kira", "cosmos"], indirect=True)
+def test_an_urgent_patch_and_its_rollback(world):
+    agent = start_agent(world, "v2", process__backups=2)
+    expect(agent, 0, "", "hold")
+    expect(agent, 2, "v3", "reboot --now --to v3")
+    expect(agent, 0, "trial", "reboot --now --to v2 --dry-run")
+    expect(agent, 0, "still on trial", "reboot --now --to v2 --wait")
+    assert read_version(world) == "v2" and list(world.net.home_of(0).glob("data-backup-*"))
+    expect(agent, 0, "", "rollback")
+    expect(agent, 0, "", "rollback --now --wait")
+    assert read_version(world) == "genesis"
+
+
+@pytest.mark.parametrize("world", ["cosmos"], indirect=True)
+def test_an_urgent_patch_stops_no_chain(world):
+    world.net.node("stop", 4)
+    agent = start_agent(world, "v2")
+    expect(agent, 2, "block", "reboot --now --to v2")
+    assert agent.status()["state"] == "IDLE"
+
+
+def test_a_pause_stops_the_node_only_if_asked(world):
+    agent = start_agent(world)
+    for line in ("hold", "pause --reason disk --stop"):
+        expect(agent, 0, "", line)
+    agent.kill()
+    world.ready()
+    expect(agent, 0, "", "unhold")
+    expect(agent, 0, "the node is stopped", "wait --for out")
+    assert not world.net.pid(0)
+    expect(agent, 0, "", "unpause --wait")
+    expect(agent, 0, "you can stop the node", "pause --reason disk --wait")
+    assert world.net.pid(0)
+    expect(agent, 0, "the node is stopped", "pause --reason disk --stop --wait")
+    assert not world.net.pid(0)
+
+
+@pytest.mark.parametrize("world", ["cosmos"], indirect=True)
+def test_a_cosmos_host_without_a_kind(world):
+    settings = world.in_its_hands(0, "v2", chain__kind=None, charter__reserve=3)
+    agent = world.ready(0, settings, STAGGER_NOTIFY_COMMAND="true")
+    assert b"STAGGER_NOTIFY" not in Path(f"/proc/{world.net.pid(0)}/environ").read_bytes()
+    agent.says("charter.reserve has no effect")
+    assert re.search("prepared +v2", world.run(0, "stagger upgrade status").stdout)
+    world.net.next_blocks(10, 1)
+    expect(agent, 2, "if it is shorter$", "reboot --to v2 --expected 110m")
+    expect(agent, 2, "the work takes 3h", "reboot --to v2 --expected 3h --no-budget")
+    expect(agent, 0, "", "reboot --to v2 --expected 110m --no-budget")
+    assert agent.status()["why"]["code"] != "jail"
+
+
+@pytest.mark.parametrize("world", ["dcl"], indirect=True)
+def test_a_pending_upgrade_is_named(world):
+    agent = start_agent(world, "v2.0.0")
+    world.tx([1], "propose-upgrade", "--name", "v2", "--height", "100000")
+    world.tx([2], "approve-upgrade", "--name", "v2")
+    world.wait_for("not ready for upgrade v2", 90)
+    done = world.run(0, f"stagger upgrade prepare --name v2.0.0 --file {world.program_of(0)}")
+    assert done.returncode == 0 and "pending upgrade is called v2:" in done.stderr
+    expect(agent, 0, "warning: upgrade v2 is pending", "reboot --to v2.0.0")
