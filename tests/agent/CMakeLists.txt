@@ -69,6 +69,7 @@ stagger_pytest(test_upgrade_supervised long 900 test_upgrade_supervised.py ON_CL
 stagger_pytest(test_second_signer run 600 test_second_signer.py ONLY Maintenance)
 stagger_pytest(test_second_signer_all long 1200 test_second_signer.py EXCEPT Maintenance WrongHome PROPERTIES COST 700)
 stagger_pytest(test_second_signer_wrong_home long 300 test_second_signer.py ONLY WrongHome ON_CLOCK)
+stagger_pytest(test_before_stop long 900 test_before_stop.py ON_CLOCK)
 stagger_pytest(test_start_gate long 600 test_start_gate.py)
 stagger_pytest(test_upgrade_single_validator long 1800 test_upgrade_single_validator.py EXCEPT Clock ON_CLOCK)
 stagger_pytest(test_upgrade_wrong_clock long 600 test_upgrade_single_validator.py ONLY Clock)
