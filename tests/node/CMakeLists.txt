@@ -117,6 +117,8 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrappin
     foreach(name IN ITEMS zclock_mono coord_step feed_head feed_view feed_pace feed_look feed_own feed_validator)
         target_link_options(test_agent_store PRIVATE "-Wl,--wrap=${name}")
     endforeach()
+    # Its stand-ins win over the library's functions, even if their file is linked for another one.
+    target_link_options(test_agent_store PRIVATE -Wl,--allow-multiple-definition)
     stagger_test(test_agreed_agent SOURCES test_agreed_agent.c LIBS stagger_node)
     foreach(name IN ITEMS keeper_get_facts node_height_estimate_head rpc_call runtime_can_switch runtime_falls runtime_has_exited
             runtime_health runtime_installed runtime_pid runtime_sees_node runtime_traits runtime_version zclock_mono)

@@ -3,6 +3,7 @@
 #include "node/agent/restart.h"
 #include "node/guard/guard.h"
 #include "node/guard/stopped.h"
+#include "node/status/planned.h"
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/target.h"
 #include "node/upgrade/steps.h"
@@ -72,6 +73,11 @@ bool guard_signs_elsewhere(const struct agent *a)
 {
     (void)a;
     return false;
+}
+
+void planned_follow_turn(struct agent *a)
+{
+    (void)a;
 }
 
 bool guard_suspects_spare(const struct agent *a)
