@@ -303,6 +303,9 @@ static void on_ready(struct agent *agent)
     if (!agent->turn.started) {
         agent_core_begin(agent, self);
         agent_tell_plan(agent); /* before anything is done that it could forbid */
+        /* Otherwise the core takes a spare's signature for the end of the maintenance. */
+        if (agent_is_in_maintenance(agent) && !settings_watches_only(agent->settings))
+            agent_tell_node(agent);
     }
     agent_peers_allow(agent);
     agent_peers_announce(agent);
