@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <systemd/sd-login.h>
 #include <unistd.h>
 
 #include "node/base/disk.h"
@@ -16,11 +15,11 @@
 #define COMMAND_MAX 4096
 #define PROC_PATH_MAX 40
 
-/* Writes the command line of a process, with a blank after each word, or "" if it has exited. */
-static void read_command_line(int pid, char line[COMMAND_MAX])
+/* Reads a file of a process, with a blank for each NUL. The text is "" if it has exited. */
+static void read_process_file(int pid, const char *name, char line[COMMAND_MAX])
 {
     char path[PROC_PATH_MAX];
-    snprintf(path, sizeof path, "/proc/%d/cmdline", pid);
+    snprintf(path, sizeof path, "/proc/%d/%s", pid, name);
     int OPENED file = open(path, O_RDONLY | O_CLOEXEC);
     ssize_t size = file < 0 ? 0 : read(file, line, COMMAND_MAX - 1);
     for (ssize_t i = 0; i < size; i++)
@@ -29,18 +28,29 @@ static void read_command_line(int pid, char line[COMMAND_MAX])
     line[size > 0 ? size : 0] = '\0';
 }
 
+/* Writes the innermost service of the process's control group, if it has one. libsystemd would
+ * need /sys/fs/cgroup for that, and would name the manager in place of a user's unit. */
+static void find_unit(int pid, char unit[HOLDER_UNIT_MAX])
+{
+    char groups[COMMAND_MAX], *rest = NULL;
+    read_process_file(pid, "cgroup", groups);
+    for (char *part = strtok_r(groups, "/\n", &rest); part; part = strtok_r(NULL, "/\n", &rest)) {
+        const char *ending = strrchr(part, '.');
+        if (ending && strcmp(ending, ".service") == 0)
+            (void)text_shown(part, unit, HOLDER_UNIT_MAX);
+    }
+}
+
 struct holder holder_describe(int pid)
 {
     struct holder holder = {.pid = pid};
     struct process_stat about;
-    char path[PROC_PATH_MAX], line[COMMAND_MAX], *unit = NULL;
+    char path[PROC_PATH_MAX], line[COMMAND_MAX];
     if (pid == 0)
         return holder;
-    read_command_line(pid, line);
+    read_process_file(pid, "cmdline", line);
     holder.is_node = launch_is_node(line);
-    if (sd_pid_get_unit(pid, &unit) >= 0 && strstr(unit, ".service"))
-        text_fit(holder.unit, sizeof holder.unit, "%s", unit);
-    free(unit);
+    find_unit(pid, holder.unit);
     snprintf(path, sizeof path, "/proc/%d/stat", pid);
     bool has_name = process_stat(path, &about) && text_is_word(about.name);
     text_fit(holder.text, sizeof holder.text, "%s (pid %d%s%s)",
@@ -56,7 +66,7 @@ int holder_find_by_command(const char *home)
         int pid = (int)strtol(name, NULL, 10);
         if (pid <= 0)
             continue;
-        read_command_line(pid, line);
+        read_process_file(pid, "cmdline", line);
         const char *option = strstr(line, " --home");
         const char *value = option ? option + strlen(" --home") : "";
         bool has_home = (*value == ' ' || *value == '=') &&

@@ -4,7 +4,10 @@
 
 #include "node/feed/turns.h"
 #include "node/driver/remedy.h"
+#include "node/home/databases.h"
+#include "node/home/holder.h"
 #include "node/home/node_user.h"
+#include "node/home/places.h"
 #include "node/status/concern.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
@@ -109,9 +112,10 @@ bool status_is_node_starting(const struct agent *agent)
     int64_t started_ms = agent->alarm.node_started_ms;
     if (started_ms == 0 && health != RUNTIME_UNKNOWN)
         started_ms = agent->guard.key.opened_ms;
+    bool has_just_opened = !agent->feed && agent->guard.progress.answers; /* and is asked again */
     bool is_coming = health != RUNTIME_DOWN || start_is_delayed(agent->guard.answer);
     return started_ms != 0 && zclock_mono() - started_ms < WORK_START_MS && is_coming &&
-           agent->guard.progress.shown_ms < started_ms &&
+           (agent->guard.progress.shown_ms < started_ms || has_just_opened) &&
            alarm->exits.latest_ms <= started_ms + AROUND_MS && !status_signs_without_rpc(agent);
 }
 
@@ -288,6 +292,26 @@ static bool advise_on_roots_data(const struct agent *agent, struct advice *advic
     return true;
 }
 
+/* Advises on a node that answers and has its databases, although the driver's own has `trouble`.
+ * Returns false if that is not so. An operator who reads "down" might start a spare. */
+static bool advise_on_stray_node(const struct agent *agent, const char *trouble,
+                                 struct advice *advice)
+{
+    const char *home = place_home(agent->settings);
+    if (!home || !status_node_answers(agent) || can_runtime_see_node(agent))
+        return false;
+    const struct holder holder = holder_describe(databases_find_holder(home));
+    if (!holder.is_node || holder.pid == runtime_pid(agent->runtime))
+        return false;
+    const struct advice log = remedy_advise_log(agent->settings);
+    advice->remedy = log.remedy;
+    text_fit(advice->text, sizeof advice->text,
+             "its node runs, but the driver does not see it: it is %s. If something else has "
+             "started it, stop that; %s. The driver reports: %.250s",
+             holder.text, log.text, trouble);
+    return true;
+}
+
 bool status_explain_node_down(const struct agent *agent, bool lasts, struct advice *advice)
 {
     /* The message of the node's last exit stays the cause while it is started again and again. */
@@ -304,7 +328,8 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct advi
     if (!is_meant_to_run(agent) || planned_explains_absence(agent) ||
         ((lasts || !*trouble) && !is_node_down(agent)))
         return false;
-    if (*trouble && !agent->node.halted && advise_on_roots_data(agent, advice))
+    if (*trouble && !agent->node.halted &&
+        (advise_on_stray_node(agent, trouble, advice) || advise_on_roots_data(agent, advice)))
         return true;
     if (agent->node.agreed.is_start_unsafe)
         *advice = (struct advice){
