@@ -330,6 +330,9 @@ static void decide_shown_answer(struct agent *agent, struct alarm_facts facts)
     facts.turn_ms = planned_is_on_time(agent) ? planned_measure_work_ms(agent) : ALARM_NEVER;
     facts.planned_ms = ALARM_NEVER;
     facts.unanswered_ms = status_measure_unanswered_ms(agent);
+    /* That time is not counted in an upgrade's halt, whose steps are excuses of their own. */
+    if (agent->follow.halted && !status_node_answers(agent))
+        facts.unanswered_ms = facts.evidence_ms;
     if (spare_ms < facts.evidence_ms) /* a member of the group can be the only one to show it */
         facts.evidence_ms = spare_ms;
     enum alarm_answer answer = decide_with_excuse(alarm, &facts, &alarm->excused);

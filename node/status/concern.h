@@ -56,6 +56,9 @@ const char *concern_find_recent(const struct agent *agent, enum message_kind kin
 
 /* Returns whether the concerns that were remembered last have an outage. */
 bool concerns_have_outage(const struct agent *agent);
+/* Returns whether missing signatures have been an outage, and none has come since. That the node
+ * answers again is no evidence against such an outage. */
+bool concerns_await_signature(const struct agent *agent);
 
 /* Returns the keys headline, concerns and past, as JSON.md describes them. */
 json_t *concerns_json(const struct agent *agent, const struct concerns *all);

@@ -161,11 +161,21 @@ static void report_silent_spare(const struct agent *agent, struct concerns *all)
         advice.remedy);
 }
 
+/* Returns whether the spare stands in for a maintenance. One that was silent before that began does
+ * not, so `pause` alone lowers no level. */
+static bool is_spare_planned(const struct agent *agent)
+{
+    int64_t silent_ms = status_measure_spare_silence_ms(agent);
+    bool was_silent = silent_ms < INT64_MAX && silent_ms > planned_measure_work_ms(agent) &&
+                      guard_get_key_sight(agent).quiet > 0;
+    return agent_is_in_maintenance(agent) && !was_silent;
+}
+
 void concerns_report_key_elsewhere(const struct agent *agent, struct concerns *all)
 {
     bool is_returning = planned_returns_from_spare(agent);
     bool is_planned =
-        (agent_is_in_maintenance(agent) || is_returning) && !guard_does_second_signer_run(agent);
+        (is_spare_planned(agent) || is_returning) && !guard_does_second_signer_run(agent);
     const struct advice advice = status_advise_on_key(agent);
     struct concern *concern =
         concern_add(all, MESSAGE_NODE, is_planned ? MESSAGE_INFO : MESSAGE_CRITICAL,

@@ -18,7 +18,6 @@
 #define PAST_MS 900000  /* how long an ended concern is still shown */
 #define RETURN_MS 60000 /* a validator that can sign again does so in that time */
 #define BLINK_MS 10000  /* a shorter concern is not kept as past */
-#define LOOK_MS 15000   /* in which a new agent can find more to say than the gist */
 #define GIST_MAX 120
 
 struct known_concern {
@@ -95,15 +94,42 @@ bool concerns_have_outage(const struct agent *agent)
     return find_listed_outage(agent->concerns) != NULL;
 }
 
-void concerns_add_standing_outage(const struct agent *agent, struct concerns *all)
+/* Returns the outage in which signatures were missing, as long as the blocks still lack them. */
+static const struct known_concern *find_unsigned_outage(const struct agent *agent)
+{
+    const struct concern_memory *memory = agent->concerns;
+    if (!agent_is_ready(agent) || !agent_in_set(agent) ||
+        view_live(agent_view(agent), agent->core.self))
+        return NULL;
+    for (uint32_t i = 0; memory && i < memory->count; i++)
+        if (memory->now[i].kind == MESSAGE_SIGNING && memory->now[i].level == MESSAGE_CRITICAL)
+            return &memory->now[i];
+    return NULL;
+}
+
+bool concerns_await_signature(const struct agent *agent)
+{
+    return find_unsigned_outage(agent) != NULL;
+}
+
+/* Returns an outage whose end nothing has shown, or NULL. Outside of a repair, one of the previous
+ * agent is left to concerns_add_from_before_restart(). */
+static const struct known_concern *find_standing_outage(const struct agent *agent,
+                                                        const struct concerns *all)
 {
     const struct known_concern *known = find_listed_outage(agent->concerns);
     bool is_back = agent->core.memory.state >= COORD_UNPAUSING && status_node_answers(agent) &&
                    !agent->alarm.is_silent;
     if (!known || (all->known >> known->kind & 1) || is_back)
+        return find_unsigned_outage(agent);
+    return known->is_earlier && !agent->alarm.work.is_repair ? NULL : known;
+}
+
+void concerns_add_standing_outage(const struct agent *agent, struct concerns *all)
+{
+    const struct known_concern *known = find_standing_outage(agent, all);
+    if (!known)
         return;
-    if (known->is_earlier && !agent->alarm.work.is_repair)
-        return; /* concerns_add_from_before_restart() has the words for that */
     const struct advice next =
         agent_is_in_maintenance(agent)
             ? remedy_advise(SHELL_LINE("stagger", "unpause"), " ends the maintenance")
@@ -137,11 +163,8 @@ void concerns_add_from_before_restart(const struct agent *agent, struct concerns
             all, known->kind, known->level, known->about, known->since_ms,
             "%s; that was before the agent restarted, and it has seen no sign yet that this is over",
             known->gist);
-        if (!(concern = concern_raise(all, concern)))
-            return;
-        concern->is_earlier = true;
-        if (zclock_mono() - agent->guard.key.opened_ms < LOOK_MS)
-            concern->settle_ms = CONCERN_NEVER_SENT;
+        if (concern)
+            concern_raise(all, concern)->is_earlier = true;
     }
 }
 

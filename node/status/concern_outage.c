@@ -10,6 +10,7 @@
 #include "node/status/status.h"
 
 #define DOWN_MS 15000        /* without an answer, after which a node counts as down */
+#define ASK_WHY_MS 15000     /* in which a new agent learns why the validator is out of the set */
 #define EXITS_MS 900000      /* ALARM_EXITS_KEPT exits within this time are too many */
 #define FRESH_EXIT_MS 120000 /* after a longer run, they are only a warning */
 
@@ -81,8 +82,11 @@ static bool is_node_still_away(const struct agent *agent)
 static void keep_outage_listed(const struct agent *agent, struct concerns *all)
 {
     const struct agent_alarm *alarm = &agent->alarm;
-    if (agent->life.suspended || alarm->answer == ALARM_MIGRATION ||
-        alarm->answer == ALARM_UPGRADE_STEP || guard_signs_elsewhere(agent))
+    if (agent->life.suspended || guard_signs_elsewhere(agent))
+        return;
+    if (!find_outage(all) && concerns_await_signature(agent))
+        concerns_add_standing_outage(agent, all);
+    if (alarm->answer == ALARM_MIGRATION || alarm->answer == ALARM_UPGRADE_STEP)
         return;
     if (!find_outage(all) && (alarm->work.is_repair || is_node_still_away(agent)))
         concerns_add_standing_outage(agent, all);
@@ -104,6 +108,7 @@ void concerns_join_outage(const struct agent *agent, struct concerns *all)
 {
     const struct work *work = &agent->alarm.work;
     struct concern *first = find_outage(all);
+    int64_t age_ms = zclock_mono() - agent->guard.key.opened_ms; /* of this agent */
     bool is_mending = first && is_node_mending(agent), rings = agent->alarm.answer == ALARM_RINGS;
     for (uint32_t i = 0; i < all->count; i++) {
         struct concern *concern = &all->list[i];
@@ -113,6 +118,8 @@ void concerns_join_outage(const struct agent *agent, struct concerns *all)
             (concern->kind == MESSAGE_FAILED && work->is_repair);
         if (concern->is_outage && is_mending && !rings && concern->whose == CONCERN_VALIDATOR)
             concern->settle_ms = WORK_START_MS;
+        if (concern->kind == MESSAGE_AWAY && concern->listed_ms > age_ms && age_ms < ASK_WHY_MS)
+            concern->settle_ms = CONCERN_NEVER_SENT;
     }
     if (!first || !(work->is_repair || is_mending))
         return;

@@ -99,7 +99,8 @@ static struct work_facts gather_facts(const struct agent *agent, const struct co
                            ? memory->expected_ms
                            : settings_ms(agent->settings, SETTING_AGENT_EXPECTED),
         .around_ms = compute_around_ms(agent),
-        .does_node_work = is_up && !is_silent_without_excuse(alarm),
+        .does_node_work =
+            is_up && !is_silent_without_excuse(alarm) && !concerns_await_signature(agent),
         .is_in_sync = is_up && !memory->failed && !agent->guard.progress.catches_up &&
                       !status_signs_nothing(agent, 0, &since),
         .has_outage = concerns_have_outage(agent),

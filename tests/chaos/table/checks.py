@@ -12,7 +12,7 @@ from .cells import ALERT_S, NODE_TROUBLES, Cell, Due
 LOOK_S = 6  # between two statuses
 SEEN_S = 20  # in which the agent has to notice a node that answers
 LEVELS = ("info", "warning", "error", "critical")
-CALLED_STOPPED = re.compile(r"node (is stopped|is not started|stays down)")
+CALLED_STOPPED = re.compile(r"(?<!container )node (is stopped|is not started|stays down)")
 HIDES, UNSEEN, NOISE = "work-hides-nothing", "stopped-is-seen", "true-status"
 Findings = Iterator[tuple[str, Violation]]  # with the name of the invariant
 
@@ -111,6 +111,13 @@ def check_level_stays(record: Record) -> Findings:
             yield HIDES, Violation(alert.at, "the alert is called over", alert.text)
 
 
+def check_outage_ends(record: Record) -> Findings:
+    last = record.history.statuses[-1]
+    is_shown = any(record.has_level(concern["level"]) for concern in last.answer["concerns"])
+    if is_shown and last.at > record.find_mended_at() + 2 * record.block_s + 2 * LOOK_S:
+        yield NOISE, Violation(last.at, "the outage outlasts its end", last.answer["headline"])
+
+
 def check_repair(record: Record) -> Findings:
     """Work on a dead node is called a repair, and sends no second page. That the work has failed,
     or that an upgrade has come, is news of its own."""
@@ -161,5 +168,7 @@ def check_cell(record: Record) -> Findings:
         yield HIDES, Violation(record.history.statuses[-1].at, "the agent no longer answers")
     if record.due.level and record.trouble_at < FOREVER:
         yield from check_deadlines(record)
-        yield from check_level_stays(record)
+        if record.cell.rule != "STAYS":  # there the validator signs, and the stop is given up
+            yield from check_level_stays(record)
+        yield from check_outage_ends(record)
         yield from check_repair(record)

@@ -121,8 +121,10 @@ class CellStory:
         if self.cell.situation == "waiting":
             await type_until_heard(host, "stagger hold")
         self.line = self.choose_line()
-        command = await type_until_heard(host, self.line)
-        if self.cell.order == "after" or self.cell.trouble in NODE_TROUBLES:
+        is_repair = self.cell.order == "before" and self.cell.trouble in NODE_TROUBLES
+        waits = is_repair and self.cell.situation in ("maintenance", "spare")
+        command = await type_until_heard(host, self.line + " --wait" * waits)
+        if self.cell.order == "after" or is_repair:
             require_success(command)
 
     def end_maintenance(self) -> None:
@@ -170,9 +172,7 @@ class CellStory:
             await reach("the upgrade's height", lambda: host.network.is_upgraded)
         if situation not in ("maintenance", "spare"):
             return
-        if self.cell.trouble in NODE_TROUBLES:
-            require_success(await host.run_line(f"{self.line} --wait", advised=False))
-        elif self.cell.trouble == "foreign":
+        if self.cell.trouble == "foreign":
             await reach("a maintenance", lambda: is_in_state(host, "OFFLINE"))
         self.record.stop_at = now()
         await stop_for_maintenance(host)

@@ -158,7 +158,12 @@ class TroubledHost(Host):
         self.spare.cancel()
 
     async def fill_agents_disk(self) -> None:
-        self.disks.limit_room(AGENT_DIR, 0)
+        """What has filled it also takes any room that the agent makes."""
+        async def keep_filling() -> None:
+            while True:
+                self.disks.limit_room(AGENT_DIR, 0)
+                await asyncio.sleep(1)
+        self.processes.start_task(keep_filling())
 
 
 CAUSES: dict[str, Callable[[TroubledHost], Awaitable[None]]] = {
