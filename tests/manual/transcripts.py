@@ -20,12 +20,14 @@ import shlex
 import sys
 import tempfile
 from collections.abc import Awaitable, Callable
+from dataclasses import replace
 from pathlib import Path
 
 from tests import SOURCE
 from tests.chaos.host.host import Host, wait_until
 from tests.chaos.machine.puppets import write_puppet
 from tests.chaos.machine.sandbox import Unavailable
+from tests.chaos.network import CHAINS
 from tests.chaos.runner import Runner
 from tests.chaos.steps import STEPS, StepKind
 from tests.chaos.story import Story
@@ -126,6 +128,8 @@ def mask_page(page: str) -> list[str]:
 
 def play_pages(runner: Runner, pages: list[Path]) -> dict[Path, str]:
     """Returns each page as the program would have it."""
+    # With the devnet's default of 1, min_validators would never be the reason for a refusal.
+    CHAINS["kira"] = replace(CHAINS["kira"], options=("--min-validators", "5"))
     stories = [(page, story) for page in pages for story in read_stories(page.read_text())]
     outputs: dict[Path, list[str]] = {page: [] for page in pages}
     for position, result in sorted(runner.run(story for _, story in stories), key=lambda pair: pair[0]):
