@@ -68,23 +68,12 @@ static void perform(struct agent *agent, const struct coord_effect *effect)
 
 /* --- a journal that cannot be written --- */
 
-static bool changes_version(const struct coord_effects *effects)
-{
-    for (uint32_t i = 0; i < effects->count; i++)
-        if (effects->list[i].kind == EFFECT_RUNTIME &&
-            (effects->list[i].step == STEP_REINIT || effects->list[i].step == STEP_RESTORE))
-            return true;
-    return false;
-}
-
 /* False: nothing that follows may be carried out. */
 static bool persist(struct agent *agent, const struct coord_effects *effects)
 {
-    /* A change that is only repeated, as after a boot, has to be able to record its end too. */
-    if (effects->count > 0 && effects->list[0].kind == EFFECT_PERSIST)
-        journal_append_memory(agent->journal, coord_memory(&agent->core));
-    else if (!changes_version(effects) || !journal_trouble(agent->journal))
+    if (effects->count == 0 || effects->list[0].kind != EFFECT_PERSIST)
         return true;
+    journal_append_memory(agent->journal, coord_memory(&agent->core));
     return agent_sync(agent) || (agent->core.memory.step == STEP_RESTORE &&
                                  guard_free_reserve(agent) && agent_sync(agent));
 }
