@@ -9,10 +9,12 @@
 #include "node/command/plan_view.h"
 #include "node/command/rollcall_print.h"
 #include "node/command/upgrade.h"
+#include "node/home/halt_settings.h"
 #include "node/rpc/rpc.h"
 
 #define TEXT_MAX 4000
 #define LISTED 20
+#define NO_UPGRADE "no upgrade is scheduled"
 #define ASKING_MS 4000 /* for which `go` waits until the agent has read the latest votes */
 #define AGAIN_MS 400
 
@@ -310,7 +312,7 @@ static void print_status_body(FILE *out, const json_t *status)
         print_line(out, "upgrade %s comes, and this agent does not install it",
                    in_text(json_object_get(status, "outlook"), "name"));
     else if (!json_is_object(json_object_get(status, ROLLCALL_KEY)))
-        fprintf(out, "no upgrade is scheduled%s\n",
+        fprintf(out, NO_UPGRADE "%s\n",
                 json_is_object(json_object_get(status, "plan"))
                     ? "; one is being voted on: `stagger chain plan`"
                     : "");
@@ -460,6 +462,11 @@ static enum command_status talk_until_answered(struct control_talk talk, json_t 
     }
 }
 
+static void print_prepared_version(void *out, const char *name)
+{
+    print_labeled_line(out, "prepared", "%s, for an upgrade of that name", name);
+}
+
 /* Sends the subcommand to the agent and prints the answer; with --node it queries nodes instead.
  * Returns the exit status. */
 static int run_upgrade_request(struct command_call *call)
@@ -482,6 +489,9 @@ static int run_upgrade_request(struct command_call *call)
     else
         request = json_pack("{s:s, s:s}", "command", "upgrade", "do", word);
     enum command_status ended = talk_until_answered(talk, request);
+    if (args->last && strncmp(args->last, NO_UPGRADE, strlen(NO_UPGRADE)) == 0)
+        halt_settings_list_unused_versions(call->settings, UINT64_MAX, print_prepared_version,
+                                           stdout);
     if (status && ended == COMMAND_NO_NETWORK)
         stderr_say(name, "note: to ask a node instead of an agent, pass --node URL");
     return (int)ended;

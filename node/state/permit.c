@@ -203,6 +203,20 @@ int64_t permit_limit_duration_ms(const struct agent *agent, int64_t expected_ms)
     return expected_ms < OPEN_TURN_MS ? expected_ms : OPEN_TURN_MS;
 }
 
+/* Returns whether this is the time of a request with --no-budget, which accepts the risk of jail. */
+static bool is_budget_waived(const struct agent *agent, int64_t expected_ms)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    return m->errand == ERRAND_REBOOT && m->expected_ms == expected_ms &&
+           agent->guard.trial.record.is_waived;
+}
+
+static bool would_fit_without_misses(const struct agent *agent, int64_t expected_ms)
+{
+    int64_t missed_ms = (int64_t)agent_facts(agent)->patience.own.missed * agent_pace_ms(agent);
+    return expected_ms <= agent_tolerated_downtime_ms(agent) / 2 + missed_ms / 2;
+}
+
 struct agent_reason permit_check_duration(const struct agent *agent, int64_t expected_ms)
 {
     int64_t left_ms = agent_tolerated_downtime_ms(agent);
@@ -212,13 +226,16 @@ struct agent_reason permit_check_duration(const struct agent *agent, int64_t exp
             "patience", false,
             "the chain has not answered yet after how many missed blocks it jails a validator");
     format_rounded_duration(expected_ms, wanted);
-    if (expected_ms > left_ms / 2)
+    if (expected_ms > left_ms / 2 && !is_budget_waived(agent, expected_ms))
         return reason_format("jail", true,
                              "the work takes %s, and the chain jails this validator after %s of "
                              "downtime from now: a turn can use half of that, %s. Pass --expected "
-                             "if it is shorter, or wait until missed blocks are forgotten",
+                             "if it is shorter%s",
                              wanted, format_rounded_duration(left_ms, left),
-                             format_rounded_duration(left_ms / 2, half));
+                             format_rounded_duration(left_ms / 2, half),
+                             would_fit_without_misses(agent, expected_ms)
+                                 ? ", or wait until missed blocks are forgotten"
+                                 : "");
     if (expected_ms > OPEN_TURN_MS)
         return reason_format(
             "too-long", true,

@@ -368,6 +368,10 @@ static struct agent_reason find_blocker_besides_group(const struct agent *agent,
             .remedy = SHELL_LINE("stagger", "unpause")};
         return make_reason_from_advice("signs-elsewhere", true, &key);
     }
+    const struct start_findings *found = &agent->node.findings;
+    if (found->holds_turn)
+        return reason_format("cannot-start", true, "the node could not start again: %s",
+                             *found->of_host ? found->of_host : found->of_binary.text);
     if (agent_is_follower(agent))
         return status->wanted || agent->core.memory.held ? follower_explain_wait(agent) : nothing;
     if (!agent_is_ready(agent))

@@ -164,6 +164,18 @@ static void check_signing_errors(const struct agent *agent, struct concerns *all
         log.remedy);
 }
 
+static void check_held_turn(const struct agent *agent, struct concerns *all)
+{
+    const struct start_findings *found = &agent->node.findings;
+    if (found->holds_turn)
+        concern_set_remedy(
+            agent,
+            concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "cannot-start", 0,
+                        "its restart waits, since the node could not start again: %s",
+                        *found->of_host ? found->of_host : found->of_binary.text),
+            SHELL_LINE("stagger", "check"));
+}
+
 void concerns_check_care(const struct agent *agent, struct concerns *all)
 {
     const char *unseen = agent->web ? web_get_listen_error(agent->web) : "";
@@ -172,6 +184,7 @@ void concerns_check_care(const struct agent *agent, struct concerns *all)
     if (agent->chain && !agent->life.suspended) /* it is asked for nothing then */
         check_endpoints(agent, all);
     check_damaged_records(agent, all);
+    check_held_turn(agent, all);
     check_free_space(agent, all);
     if (*unseen)
         concern_add(

@@ -50,7 +50,10 @@ static struct statement build_own_statement(const struct agent *agent, const jso
     compute_plan_id(upgrade, statement.plan);
     if (digest)
         memcpy(statement.program, digest, sizeof statement.program);
-    if (strcmp(program, ready_state_name(READY_UNFIT)) == 0)
+    bool is_hindered =
+        *in_text(upgrade, "needs") && (strcmp(program, ready_state_name(READY_OK)) == 0 ||
+                                       strcmp(program, ready_state_name(READY_NOTHING)) == 0);
+    if (is_hindered || strcmp(program, ready_state_name(READY_UNFIT)) == 0)
         statement.missing = STATEMENT_UNFIT;
     else if (strcmp(program, ready_state_name(READY_NOTHING)) == 0)
         statement.words.word = is_unarmed ? ROLL_PREPARING : ROLL_SILENT;

@@ -5,6 +5,7 @@
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
 #include "node/upgrade/agreed_internal.h"
+#include "node/upgrade/hindrance.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/readiness.h"
 #include "node/binary/plan_info.h"
@@ -184,6 +185,15 @@ static bool lacks_binary(const struct agent *agent)
             *rehearse_get_failure(&upgrade->halt));
 }
 
+/* Returns whether the binary that is in place is a download that has matched its checksum. */
+static bool is_binary_checked(const struct agent *agent, const json_t *object)
+{
+    const struct next_binary *program = &agent->upgrade->program;
+    return in_bool(object, "verified") && ready_get_digest(program->ready) &&
+           !fetch_is_from_operator(&program->tree, in_text(object, "name")) &&
+           ready_get_change(program->ready) == FETCH_AS_PREPARED;
+}
+
 /* Adds a warning to the description of an upgrade that is still to come, if its version is the one that
  * runs. */
 static void warn_if_unchanged(const struct agent *agent, json_t *object)
@@ -208,7 +218,10 @@ json_t *upgrade_json(const struct agent *agent)
         json_set(object, "lacks_binary", json_boolean(lacks_binary(agent)));
     if (json_is_object(object) && !json_object_get(object, "beside"))
         (void)json_object_set_new(object, "beside", upgrade_services_json(agent, NULL));
+    if (json_object_get(object, "verified"))
+        json_set(object, "checked", json_boolean(is_binary_checked(agent, object)));
     warn_if_unchanged(agent, object);
+    hindrance_add_to_report(agent, object);
     readiness_add_sums(agent, object);
     return object;
 }

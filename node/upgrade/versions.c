@@ -332,10 +332,10 @@ static const json_t *find_quoted_upgrade(const json_t *history, const char *mess
 struct shell_line versions_advise_earlier(const struct agent *agent, const char *failure)
 {
     const char *message = strstr(failure, "BINARY UPDATED BEFORE TRIGGER");
-    const struct next_binary *program = &agent->upgrade->program;
     char path[COSMOVISOR_PATH_MAX];
     if (!message || !agent->runtime || !runtime_traits(agent->runtime)->starts)
         return (struct shell_line){.count = 0};
+    const struct next_binary *program = &agent->upgrade->program;
     json_t *history = history_read(agent_dir(agent), NULL);
     const char *version = in_text(find_quoted_upgrade(history, message), "from");
     if (*version && program->has_tree && !cosmovisor_binary(&program->tree, version, path, NULL))

@@ -232,3 +232,15 @@ def damaged_record(world: World) -> None:
     agent.stop()
     (agent.dir / "key.json").write_text('{"version": 1, "settl')
     agent.start()
+
+
+@scene("check_held_turn", "its restart waits")
+def typo_after_the_request(world: World) -> Acts:
+    """The node's settings are broken while a restart waits."""
+    file = world.devnet().home_of(0) / "config/app.toml"
+    agent = world.ready(0, world.in_its_hands())
+    for word in ("hold", "reboot"):
+        agent.command(word)
+    file.write_text('pruning = "default\n')
+    agent.command("unhold")
+    return {"correct that": lambda: file.write_text('pruning = "default"\n')}
