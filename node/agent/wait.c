@@ -6,6 +6,7 @@
 #include "node/agent/restart.h"
 #include "node/agent/wait_step.h"
 #include "node/base/json_value.h"
+#include "node/guard/evidence.h"
 #include "node/rollcall/rollcall.h"
 #include "node/status/concern_stopped.h"
 #include "node/status/follower.h"
@@ -116,6 +117,10 @@ static json_t *find_failure(const struct agent *agent, const struct request *req
         return failed(
             "gave-up",
             "the restore command has failed, and the node was started anyway: check which version runs; `stagger explain` shows why");
+    if (has_failed && (!status_is_version_working(agent) || guard_shows_failure(agent)))
+        return failed(
+            "gave-up",
+            "the work failed, and the node does not work yet; `stagger status` shows why");
     if (has_failed)
         return failed(
             "gave-up",

@@ -12,6 +12,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 
+#include "node/backup/recorded.h"
 #include "node/base/thread.h"
 #include "proto/base/shown.h"
 #include "node/base/disk.h"
@@ -306,9 +307,18 @@ static bool take_settings(struct backup_run *run, struct fault *fault)
     bool spares_data = run->work == BACKUP_COPY_VERSION ||
                        run->work == BACKUP_COPY_VERSION_ON_TRIAL ||
                        (!*run->name && (run->work == BACKUP_MAKE || run->work == BACKUP_RESTORE));
-    if (!(spares_data ? backup_open_home : backup_open)(&run->backup, settings, fault) ||
-        !backup_count(settings, &run->count, fault))
+    const char *dir = run->config.agent_dir;
+    bool is_recorded =
+        dir && *run->name && (run->work == BACKUP_MAKE || run->work == BACKUP_RESTORE);
+    bool is_open;
+    if (is_recorded)
+        is_open = backup_open_recorded(&run->backup, settings, dir, run->name, fault);
+    else
+        is_open = (spares_data ? backup_open_home : backup_open)(&run->backup, settings, fault);
+    if (!is_open || !backup_count(settings, &run->count, fault))
         return false;
+    if (is_recorded && run->work == BACKUP_MAKE)
+        backup_record_folder(&run->backup, dir, run->name);
     run->backup.progress = on_progress;
     run->backup.owner = run;
     run->backup.node = run->config.node;

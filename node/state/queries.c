@@ -240,7 +240,12 @@ bool agent_may_idle(const struct agent *agent)
 static int64_t longest_normal_gap_ms(const struct agent *agent)
 {
     int64_t idle_ms = agent->guard.progress.idle_ms;
-    if (agent->send.ticket != 0 && zclock_mono() - agent->send.sent_ms > TX_BLOCK_MS)
+    /* After its start, a node refuses transactions until its first block. */
+    bool might_be_refused = agent->rpc &&
+                            agent->queries.node_started_ms > agent->follow.block_seen_ms &&
+                            rpc_endpoint_count(agent->rpc) == 1;
+    if (agent->send.ticket != 0 && !might_be_refused &&
+        zclock_mono() - agent->send.sent_ms > TX_BLOCK_MS)
         return TX_BLOCK_MS; /* the agent's pending transaction should cause a block */
     const struct view *view = agent_view(agent);
     bool has_empty_blocks =

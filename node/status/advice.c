@@ -165,6 +165,8 @@ static bool is_just_started(const struct agent *agent)
 
 struct advice advise_on_no_signature(const struct agent *agent)
 {
+    if (agent->core.memory.step == STEP_RESTORE && guard_is_plain_restart(agent))
+        return (struct advice){.text = "it is being started again"};
     if (agent->core.memory.step == STEP_RESTORE)
         return (struct advice){.text = "the previous version is being restored"};
     if (is_just_started(agent))
@@ -173,7 +175,7 @@ struct advice advise_on_no_signature(const struct agent *agent)
     if (guard_is_on_trial(agent) && evidence->counting.ms != 0 &&
         evidence->run < FIRST_SIGNATURE_BLOCKS)
         return (struct advice){
-            .text = "its new version has had too few blocks to sign; wait for its first signature"};
+            .text = "it has had too few blocks to sign; wait for its first signature"};
     return advise_undo_or_restart(agent);
 }
 
