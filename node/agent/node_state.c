@@ -65,13 +65,11 @@ static bool is_start_in_vain(const struct agent *agent, const struct coord_node 
             !start_is_delayed(agent->guard.answer) && !guard_signs_elsewhere(agent));
 }
 
-/* Returns whether a maintenance was asked for after the validator had ceased to sign, and that has
- * lasted. The draw gives no permit to such a validator, so the request would wait for ever. */
+/* Returns whether a maintenance is requested, and blocks show that the validator has ceased to
+ * sign. The draw gives it no permit then, so the request would wait for ever. */
 static bool is_maintenance_a_repair(const struct agent *agent)
 {
-    const struct agent_alarm *alarm = &agent->alarm;
     return agent->core.memory.errand == ERRAND_MAINTENANCE && !agent_is_follower(agent) &&
-           agent->turn.asked_ms > alarm->evidence.made_ms &&
            alarm_measure_evidence_ms(agent) >= LASTING_SILENCE_MS && agent_is_ready(agent) &&
            agent_in_set(agent) && !agent_is_in_upgrade(agent) &&
            coord_between_turns(agent->core.memory.state) &&

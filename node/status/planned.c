@@ -13,15 +13,26 @@
 
 /* --- its time --- */
 
-/* Returns the time that leaving and returning take. On a chain that idles, only a node that is
- * back can have to wait for empty blocks. */
+/* Returns whether the work lacks nothing but blocks: for a node that is back, for a spare that has
+ * been put into the set, or to show that the spare is quiet. */
+static bool awaits_only_blocks(const struct agent *agent)
+{
+    const struct work *work = &agent->alarm.work;
+    if (work_returns_from_spare(work))
+        return guard_signs_elsewhere(agent) || status_measure_unanswered_ms(agent) < WORK_START_MS;
+    if (work->task == WORK_MAINTENANCE)
+        return coord_was_unpaused(&agent->core.memory);
+    return work->task == WORK_RETURN && status_node_answers(agent);
+}
+
+/* Returns the time that leaving and returning take. On a chain that idles, that is long only while
+ * the work waits for empty blocks. */
 static int64_t compute_around_ms(const struct agent *agent)
 {
     int64_t pace_ms = agent_pace_ms(agent);
-    bool is_back = agent->alarm.work.task == WORK_RETURN && status_node_answers(agent);
     if (agent_is_follower(agent))
         return WORK_START_MS;
-    if (pace_ms > BUSY_PACE_MS && !is_back && agent_may_idle(agent))
+    if (pace_ms > BUSY_PACE_MS && !awaits_only_blocks(agent) && agent_may_idle(agent))
         pace_ms = BUSY_PACE_MS;
     return AROUND_BLOCKS * pace_ms + AROUND_MS;
 }

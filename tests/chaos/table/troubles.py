@@ -8,6 +8,7 @@ from ..host.behaviours import hang, sign_nothing
 from ..host.disks import AGENT_DIR
 from ..host.host import Host, wait_until
 from ..host.node import Node, Nodes, Panic
+from ..host.source import write_peers
 from ..host.supervisor import Service
 from ..machine.clock import Clock, now
 from ..machine.processes import (
@@ -22,7 +23,7 @@ from ..machine.puppets import Puppet
 from ..machine.sandbox import mount_disk
 from ..network import format_url
 from ..recorder import Recorder
-from ..spare import NUMBER, prepare_home, sign_for
+from ..spare import HOME, NUMBER, prepare_home, sign_for
 from .checks import Alert
 
 BOOT_S = 10
@@ -110,6 +111,7 @@ class TroubledHost(Host):
     async def start_spare(self) -> None:
         """On DCL, the validator of a maintenance has to be returned to the set too."""
         prepare_home(self)
+        write_peers(HOME, "all")  # or the devnet would let no second node with the key start
         self.spare = self.processes.start_task(sign_for(self, FOREVER, yields=False))
         await asyncio.sleep(5)
         if self.network.chain.kind == "dcl" and self.history.find_commands(0, now(), "pause"):
