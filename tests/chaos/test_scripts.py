@@ -31,6 +31,12 @@ SCRIPTS = {
     "chaos_mended_networks": PLAY_SEEDS + ",".join(MENDED_NETWORKS.split()),
     "chaos_dry_runs": "tests.chaos --build {build} --seeds 3341-3356 --no-shrink",
     "chaos_quiet": "tests.chaos --build {build} --calm sentry-kira --no-shrink",
+    "chaos_table": "tests.chaos.table --build {build}",
+    "chaos_table_few": "tests.chaos.table --build {build} turn/exits/before "
+                       "maintenance/mute/before",
+    "chaos_table_released": "tests.chaos.table --build {build} --released b18bf1b8 "
+                            "turn/exits/before maintenance/foreign/after "
+                            "--expect work-hides-nothing,stopped-is-seen",
     "chaos_calm": "tests.chaos --build {build} --calm",
     "chaos_kills": "tests.chaos --build {build} --kills patch-docker*,return-command*,plan-process*,agreed-systemd* --sample 12 --no-shrink",
     "chaos_as_released": "tests.chaos --build {build} --as-released patch-*,return-*,plan-* --sample 6 --no-shrink",
