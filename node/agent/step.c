@@ -14,6 +14,24 @@
 
 /* --- effects --- */
 
+/* Logs a line about a trial in the words for a plain restart, which the core cannot tell from a
+ * patch. Returns false for any other line. */
+static bool say_of_plain_restart(struct agent *agent, const struct coord_say *what)
+{
+    if (what->line == SAY_EXITED)
+        agent_say(agent, what->level,
+                  "the node has exited after its restart (%" PRId64 " of %" PRId64 " times)",
+                  what->number[1], what->number[2]);
+    else if (what->line == SAY_STALLED || what->line == SAY_MUTE)
+        agent_say(agent, what->level, "the node does not work after its restart%s%s",
+                  *agent->node.failure ? ": " : "", agent->node.failure);
+    else if (what->line == SAY_RESTORING)
+        agent_say(agent, what->level, "the restart has failed; starting the node again as it is");
+    else
+        return false;
+    return true;
+}
+
 static void say(struct agent *agent, const struct coord_say *what)
 {
     char text[300];
@@ -22,11 +40,15 @@ static void say(struct agent *agent, const struct coord_say *what)
         agent_say(agent, what->level, "%s", advise_on_core_reason(agent, what->reason).text);
         return;
     }
+    if (guard_is_plain_restart(agent) && say_of_plain_restart(agent, what))
+        return;
     bool gives_up = what->line == SAY_STALLED || what->line == SAY_MUTE;
+    bool votes_nil = verdict == VERDICT_SIGNS_NOTHING && agent->guard.trial.has_voted_nil;
     bool has_defect =
         what->line == SAY_STALLED && !verdict_has_failed(verdict) && *agent->node.failure;
-    if (gives_up && (has_defect || verdict == VERDICT_WRONG_HASH ||
-                     verdict == VERDICT_SIGNS_TOO_LITTLE || verdict == VERDICT_OVER_BUDGET))
+    if (gives_up && (has_defect || votes_nil || verdict == VERDICT_WRONG_HASH ||
+                     verdict == VERDICT_CONSENSUS_FAILURE || verdict == VERDICT_SIGNS_TOO_LITTLE ||
+                     verdict == VERDICT_OVER_BUDGET))
         agent_say(agent, what->level, "the new version has failed its trial: %s",
                   agent->node.failure);
     else if (what->line == SAY_MAINTENANCE)

@@ -30,7 +30,7 @@ static bool is_halt_planned(const struct agent *agent)
 {
     const struct failure_line *cause = &agent->guard.cause.line;
     return agent->node.halted || *agent->node.missed || guard_is_at_upgrade(agent) ||
-           guard_has_reached_upgrade(agent) || cause->kind == FAILURE_NEEDS_UPGRADE ||
+           agent->guard.trial.record.was_upgrade_due || cause->kind == FAILURE_NEEDS_UPGRADE ||
            strstr(cause->text, "halt per configuration");
 }
 
