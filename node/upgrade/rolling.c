@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/backup/backup.h"
 #include "node/upgrade/internal.h"
 #include "proto/base/text.h"
 
@@ -261,6 +262,18 @@ static bool lacks_installer(const struct agent *agent)
            *version && strcmp(version, agent->upgrade->rolling.name) != 0;
 }
 
+/* Returns whether the version of a missed switch would change the only copy of the halt's data,
+ * while the network can still return to them (invariant `nothing-lost`). */
+static bool would_lose_data_of_halt(const struct agent *agent)
+{
+    uint32_t backups = 0;
+    if (!*agent->node.missed || !agent_is_ready(agent) || agent->sight.stored == 0 ||
+        !backup_count(agent->settings, &backups, NULL) || backups > 0)
+        return false;
+    uint64_t final_height = agent->sight.stored + 1 + agent->upgrade->halt.policy.trial;
+    return view_head(agent_view(agent)).n < final_height;
+}
+
 bool rolling_is_ready(const struct agent *agent, const char **needs)
 {
     const struct next_binary *program = &agent->upgrade->program;
@@ -283,6 +296,10 @@ bool rolling_is_ready(const struct agent *agent, const char **needs)
     if (there && rolling_has_withdrawn_binary(agent)) {
         *needs = "its binary was downloaded for a different plan of this name: `stagger upgrade "
                  "prepare` downloads the one that is scheduled";
+        return false;
+    }
+    if (there && would_lose_data_of_halt(agent)) {
+        *needs = "this host makes no backups, so it waits until the upgrade cannot be rolled back";
         return false;
     }
     if (*beside)
