@@ -5,6 +5,7 @@
 #include "node/feed/observer.h"
 #include "node/driver/remedy.h"
 #include "node/rollcall/rollcall.h"
+#include "node/status/alarm.h"
 #include "node/status/concern.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
@@ -107,13 +108,24 @@ static uint64_t find_node_height(const struct agent *agent)
     return shown > read ? shown : read;
 }
 
+/* Advises a restart of a node that gets no blocks, unless one has already found no peers. The
+ * network might then have forked without it, which only a different node can show. */
+static struct advice advise_on_lone_node(const struct agent *agent)
+{
+    bool was_restarted = status_measure_start_ms(agent) < alarm_measure_evidence_ms(agent);
+    if (!was_restarted || witness_count_peers(agent) != 0 || rpc_endpoint_count(agent->rpc) > 1)
+        return advise_restart(agent);
+    return (struct advice){.text = "set chain.others and restart the agent, since the network "
+                                   "might have upgraded without this node"};
+}
+
 /* Reports that no blocks come, and whether this node or the whole chain has stopped, if that can
  * be told. */
 static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct concerns *all)
 {
     uint64_t head = find_node_height(agent), theirs = find_height_ahead(agent, head);
     const struct advice log = remedy_advise_log(agent->settings),
-                        mend = advise_undo_or_restart(agent), restart = advise_restart(agent);
+                        mend = advise_undo_or_restart(agent), restart = advise_on_lone_node(agent);
     char peers[STATUS_PEERS_MAX], sums[ROLLCALL_SUMMARY_MAX] = "";
     status_describe_peers(agent, peers);
     rollcall_summarize(rollcall_get(agent->rollcall), sums);

@@ -166,6 +166,9 @@ def test_an_unpause_in_an_attempt_has_to_lead_to_the_new_version(forked):
     assert not list(judge_hosts.check_unpauses_end(forked, host))
     host.history.runs.pop()
     assert [violation.kind for violation in judge_hosts.check_unpauses_end(forked, host)] == ["`unpause` after a halt waits for the old version to catch up"]
+    for advice, is_fair in (("`stagger reboot` restarts it", False), ("set chain.others", True)):
+        add_status(host, END_S, state="SYNCING", concerns=[{"text": advice}])
+        assert bool(next(judge_hosts.check_unpauses_end(forked, host)).excuses) == is_fair
 
 
 def test_two_final_attempts_are_two_chains(forked):

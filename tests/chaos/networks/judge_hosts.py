@@ -163,7 +163,8 @@ def check_verdicts(history: NetworkHistory, host: HostRecord) -> Violations:
 
 
 def check_unpauses_end(history: NetworkHistory, host: HostRecord) -> Violations:
-    """An `unpause` during an attempt hands the node back in time to follow it. That is impossible without a good build."""
+    """An `unpause` during an attempt hands the node back in time to follow it. That is impossible without a good build.
+    An agent without a different node cannot learn of the halt, and has to ask for one."""
     at = history.ending_began_at
     last = next((status for status in reversed(host.history.statuses) if status.at < at), None)
     for upgrade in (upgrade for upgrade in history.upgrades if upgrade.has_passed and upgrade.final_at < at - FINAL_S):
@@ -171,7 +172,10 @@ def check_unpauses_end(history: NetworkHistory, host: HostRecord) -> Violations:
         has_followed = any(run.version.software == upgrade.software and run.at < at for run in host.history.runs)
         is_returning = last and last.answer.get("state") == "SYNCING" and host.history.find_commands(upgrade.halted_at, upgrade.final_at, "unpause")
         if is_returning and not has_followed and version and version.works:
+            asks = last and "set chain.others" in str(last.answer["concerns"])
+            excuses = excuse(host.history, 0, at, "no-other-node") if asks else ()
             yield Violation(at, "`unpause` after a halt waits for the old version to catch up", upgrade.software,
+                            excuses +
                             excuse(host.history, 0, at, "key-kept", "data-by-hand", "binary-by-hand"))
 
 
