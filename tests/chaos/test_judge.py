@@ -475,10 +475,10 @@ def test_node_that_the_old_unit_runs_is_not_called_stopped(history):
 
 @pytest.mark.parametrize(("line", "silent_since", "is_fair"), [
     ("reboot", 601, False), ("reboot --force", 601, True), ("pause", 601, True),
-    ("reboot", 500, True)])
+    ("reboot", 500, True), ("reboot --now", 601, True), ("reboot --now --to v2", 601, False)])
 def test_working_node_is_not_restarted_into_a_typo(history, line, silent_since, is_fair):
     history.typos = [Period(550, 900)]
-    type_command(history, 540, line)
+    type_command(history, 600, line)
     stop_node(history, 601)
     change_blocks(history, silent_since, signed=False)
     assert (list_kinds(history, "checked-before-stop") == []) == is_fair

@@ -51,11 +51,8 @@ def check_converges(history: History) -> Violations:
 
 def is_restart_due(history: History, command: Command) -> bool:
     """`reboot --now` is always due. Without it the node has to be of no use: it has missed a minute of blocks, or the chain is halted. A node
-    that has not opened its RPC might be migrating, and a request from before a halt keeps waiting.
-    A node that signs is not stopped while it could not read its settings."""
+    that has not opened its RPC might be migrating, and a request from before a halt keeps waiting."""
     run, blocks = history.find_run(command.at), history.find_blocks(0, command.at)
-    if any(typo.overlaps(command.at, command.at) for typo in history.typos) and blocks[-1].signed:
-        return "--now" in command.line and "--force" in command.line
     if "--now" in command.line:
         return True
     is_halted = history.count_events(0, command.at - 60, Event.CHAIN_HALTED) > history.count_events(0, command.at + RESTART_S, Event.CHAIN_CONTINUED)

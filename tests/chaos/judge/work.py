@@ -99,6 +99,7 @@ def check_checked_before_stop(history: History) -> Violations:
             continue
         requests = history.find_commands(run.at, at, "reboot")
         is_exempt = any(command.is_rollback or "--force" in command.line for command in requests)
+        is_exempt |= history.is_stop_forced(at) and not any(one.target for one in requests)
         works = not any(block.missed for block in history.find_blocks(0, at)[-3:])
         if requests and works and not is_exempt:
             yield Violation(at, "stopped a working node that cannot start again", requests[-1].line,
