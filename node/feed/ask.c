@@ -102,6 +102,7 @@ void feed_pump(struct feed *feed)
         if (c->since_ms == 0)
             c->since_ms = c->sent_ms;
         const struct rpc_needs needs = {.wants_final = c->kind == CALL_LAST,
+                                        .awaits_commit = true,
                                         .head_age_ms = c->head_age_ms};
         const char *method = c->head_age_ms > 0 ? "commit" : kinds[c->kind].method;
         c->ticket = rpc_call_with(feed->config.rpc, method, params_of(c), c->endpoint, needs,

@@ -169,7 +169,8 @@ static bool is_from_lagging_node(const struct endpoint *provider, const struct c
                                  const struct rpc_answer *answer)
 {
     int64_t needed = call->subject.height - (call->subject.kind == SUBJECT_VALIDATORS);
-    if (needed <= 0 || needed > provider->shown)
+    if (needed <= 0 || needed > provider->shown ||
+        (call->subject.kind == SUBJECT_COMMIT && !call->needs.awaits_commit))
         return false;
     if (answer->outcome == RPC_REFUSED)
         return call->lags < LAG_TRIES && rpc_refusal(answer) == RPC_SAYS_AHEAD;

@@ -25,6 +25,9 @@ struct rpc_needs {
     /* A node's commit of its latest block is provisional: it proves the header and the signatures
      * in it, but can lack others. With this, such a commit is never taken from an earlier call. */
     bool wants_final;
+    /* A commit is asked for again if a node lags. Without this it is refused at once, since all
+     * queries wait for the comparison of endpoints, and that can do without it. */
+    bool awaits_commit;
     /* A "commit" without a height can be answered with one that was asked for so long ago. */
     int64_t head_age_ms;
 };

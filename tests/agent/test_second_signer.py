@@ -509,13 +509,19 @@ class Liar(Case):
             result["sync_info"]["latest_block_height"] = "2"
             told.append(result)
             return result
+
+        def refuse_latest(params, result):
+            """Makes the feed ask for the status, for which that commit would stand in."""
+            if not params.get("height"):
+                raise RpcError("busy")
+            return result
         told = []
         self.pause()
         own = read_signed_height(self.home)
         (self.home / STATE).unlink()
-        self.proxy.changes["status"] = lower_height
+        self.proxy.changes.update(status=lower_height, commit=refuse_latest)
         self.world.until(lambda: len(told) > 8, "the agent has heard the lower height")
-        del self.proxy.changes["status"]
+        self.proxy.changes.clear()
         self.assertEqual(self.agent.command("unpause")[0], 0)
         self.await_signing()
         self.assertEqual(self.get_started_height(), own)
