@@ -7,6 +7,7 @@
 
 #include "node/agent/desk.h"
 #include "node/agent/host.h"
+#include "node/agent/backups.h"
 #include "node/agent/internal.h"
 #include "node/state/damage.h"
 #include "node/state/permit.h"
@@ -27,6 +28,7 @@
 #include "node/notify/queue.h"
 #include "node/upgrade/upgrade.h"
 #include "node/guard/guard.h"
+#include "node/rpc/spare.h"
 
 #define BEAT_MS 1000
 
@@ -184,6 +186,7 @@ static void on_beat(void *owner)
     agent_notifications_poll(agent);
     alerts_poll_if_due(agent->alerts, agent->turn.hasty);
     agent_host_beat(agent);
+    agent_poll_backups(agent);
     if (agent->journal && journal_is_long(agent->journal) && agent->follow.ready &&
         !journal_rotate(agent->journal, agent_view(agent),
                         agent->turn.started ? &agent->core : NULL, agent_now(), &fault))
@@ -225,6 +228,8 @@ static const char *expected_chain(const struct agent *agent)
 static bool open_network(struct agent *agent, struct fault *fault)
 {
     agent->rpc = session_rpc(agent->settings, agent->loop, fault);
+    if (agent->rpc)
+        rpc_spare_providers(agent->rpc);
     agent->chain = agent->rpc ? session_network(agent->settings, agent->loop, agent->rpc,
                                                 expected_chain(agent), fault)
                               : NULL;

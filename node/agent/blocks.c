@@ -2,7 +2,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "node/agent/backups.h"
 #include "node/agent/internal.h"
 #include "node/status/planned.h"
 #include "node/agent/page.h"
@@ -435,7 +434,6 @@ void agent_blocks_beat(struct agent *agent)
         agent->turn.draw_wait = (struct draw_wait){.held_ms = 0};
     if (agent->feed && agent->follow.ready && agent->follow.boundaries)
         feed_pace(agent->feed, choose_poll_ms(agent));
-    agent_poll_backups(agent);
     look_at_records(agent);
     look_at_charter(agent);
 }

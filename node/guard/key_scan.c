@@ -598,7 +598,6 @@ struct key_scan *key_scan_create(const struct key_scan_config *config)
         calloc(1, sizeof *scan + (endpoints + member_count) * sizeof *scan->sources);
     assert(scan);
     scan->config = *config;
-    rpc_spare_providers(config->rpc); /* or the other callers would use up what this one needs */
     scan->ca_file = ca_file ? strdup(ca_file) : NULL;
     scan->timeout_ms = settings_ms(config->settings, SETTING_CHAIN_TIMEOUT);
     add_direct_source(scan, SOURCE_OWN, settings_text(config->settings, SETTING_CHAIN_NODE));
