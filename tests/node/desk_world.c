@@ -15,7 +15,9 @@
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/halt.h"
 #include "node/upgrade/internal.h"
+#include "node/upgrade/loss.h"
 #include "node/upgrade/missed_fork.h"
+#include "node/upgrade/prospect.h"
 #include "node/upgrade/upgrade.h"
 #include "node/state/permit.h"
 
@@ -69,6 +71,59 @@ bool halt_has_network_left(const struct agent *agent)
 bool halt_begins_chain(const struct agent *agent, const char *chain_id)
 {
     (void)agent, (void)chain_id;
+    return false;
+}
+
+struct prospect prospect_collect(const struct agent *agent, const json_t *upgrade)
+{
+    (void)agent, (void)upgrade;
+    return (struct prospect){.name = NULL};
+}
+
+void prospect_free(struct prospect *prospect)
+{
+    (void)prospect;
+}
+
+bool prospect_is_overtaken(const struct agent *agent)
+{
+    (void)agent;
+    return false;
+}
+
+uint32_t loss_find_at_stake(const struct agent *agent)
+{
+    (void)agent;
+    return 0;
+}
+
+json_t *loss_describe_coming(const struct agent *agent)
+{
+    (void)agent;
+    return json_null();
+}
+
+bool loss_awaits_export(const struct agent *agent)
+{
+    (void)agent;
+    return false;
+}
+
+json_t *loss_list_past(const struct agent *agent)
+{
+    (void)agent;
+    return json_array();
+}
+
+const char *loss_describe_present(const struct agent *agent)
+{
+    (void)agent;
+    return "";
+}
+
+bool loss_is_return_held(const struct agent *agent)
+{
+    (void)agent;
     return false;
 }
 
