@@ -168,11 +168,15 @@ static uint32_t read_exported_modules(const char *path)
     return modules;
 }
 
-/* Prints which records the node has, and the export lacks. */
+/* Prints which records the node has, and the export lacks. Without settings for a chain, whatever
+ * answers on the default port might not be the node of this home, and is not asked. */
 static void print_loss(const struct command_call *call, const char *export)
 {
     struct fault unused;
-    struct session *session = session_open_any("upgrade rehearse", call->settings, &unused);
+    bool has_node = !settings_is_default(call->settings, SETTING_CHAIN_NODE) ||
+                    !settings_is_default(call->settings, SETTING_CHAIN_KIND);
+    struct session *session =
+        has_node ? session_open_any("upgrade rehearse", call->settings, &unused) : NULL;
     struct unexported result = session ? unexported_ask_now(session) : (struct unexported){0};
     session_close(&session);
     if (result.found != 0)

@@ -34,10 +34,8 @@ static void report_outlook(const struct agent *agent, const struct prospect *pro
     char about[MESSAGE_ABOUT_MAX], text[PROSPECT_TEXT_MAX];
     snprintf(about, sizeof about, "%.100s%s%s", prospect->name,
              level == MESSAGE_CRITICAL ? "!!" : "", prospect->outlook.is_fatal ? "!" : "");
-    struct concern *concern =
-        concern_add(all, MESSAGE_FEW_READY, level, about, 0,
-                    "%s; `stagger upgrade status` shows which operators to call",
-                    prospect_describe(prospect, text));
+    prospect_describe(prospect, "; `stagger upgrade status` shows which operators to call", text);
+    struct concern *concern = concern_add(all, MESSAGE_FEW_READY, level, about, 0, "%s", text);
     if (!concern)
         return;
     concern_set_remedy(agent, concern, prospect_advise(prospect));

@@ -34,8 +34,10 @@ bool prospect_is_overtaken(const struct agent *agent);
 
 /* --- prospect_report.c --- */
 
-/* Writes the answer, its causes with names, and the commands that help. Returns `text`. */
-const char *prospect_describe(const struct prospect *prospect, char text[PROSPECT_TEXT_MAX]);
+/* Writes the answer, its causes with names, and the commands that help. `hint` follows the worst
+ * cause. Returns `text`. */
+const char *prospect_describe(const struct prospect *prospect, const char *hint,
+                              char text[PROSPECT_TEXT_MAX]);
 /* Returns the command that this host's operator types first. */
 struct shell_line prospect_advise(const struct prospect *prospect);
 /* Adds the keys outlook, loss and lost to a status or a page's state, which has the key upgrade. */

@@ -15,12 +15,12 @@ static const struct cause {
     const char *advice; /* for the operators of those validators */
 } causes[] = {
     {OUTLOOK_BLOCKING, "blocks", "paused or jailed without a YES vote",
-     " (each must be back in the set by then: `stagger unpause`, or `stagger tx unpause` without "
-     "an agent)"},
-    {OUTLOOK_FAILED, "rehearsal", "failed rehearsal", " (each needs a fixed binary)"},
-    {OUTLOOK_UNCONFIRMED, "unconfirmed", "not confirmed", " (each runs `stagger upgrade go`)"},
+     "; the plan is safe only with each back in the set: `stagger unpause` there, or `stagger tx "
+     "unpause` without an agent"},
+    {OUTLOOK_FAILED, "rehearsal", "failed rehearsal", "; each needs a fixed binary"},
+    {OUTLOOK_UNCONFIRMED, "unconfirmed", "not confirmed", "; each runs `stagger upgrade go`"},
     {OUTLOOK_UNPREPARED, "unprepared", "binary or host not ready",
-     " (`stagger status` there shows what to do)"},
+     "; `stagger status` there shows what to do"},
     {OUTLOOK_UNTOLD, "untold", "agent too old to report a confirmation", ""},
     {OUTLOOK_SILENT, "silent", "no report from an agent", ""},
     {OUTLOOK_LEAVING, "leaves", "no YES vote, so paused at the upgrade", ""},
@@ -49,14 +49,20 @@ static struct shell_line advise_cancellation(const struct prospect *prospect)
     return SHELL_LINE("stagger", "tx", "cancel-upgrade", "--name", prospect->name);
 }
 
+/* Returns whether the plan itself is the trouble, and not the operators' preparation. */
+static bool is_plan_bad(const struct prospect *prospect)
+{
+    const struct outlook *outlook = &prospect->outlook;
+    return outlook->is_fatal ||
+           outlook->total - prospect->tally.power[OUTLOOK_FAILED] < outlook->needed;
+}
+
 struct shell_line prospect_advise(const struct prospect *prospect)
 {
     const struct shell_line cancel = advise_cancellation(prospect);
-    const struct outlook *outlook = &prospect->outlook;
-    bool is_version_bad = outlook->total - prospect->tally.power[OUTLOOK_FAILED] < outlook->needed;
     if (prospect->own == OUTLOOK_BLOCKING)
         return SHELL_LINE("stagger", "unpause");
-    if ((outlook->is_fatal || is_version_bad) && shell_has_command(&cancel))
+    if (is_plan_bad(prospect) && shell_has_command(&cancel))
         return cancel;
     if (prospect->own == OUTLOOK_UNCONFIRMED)
         return SHELL_LINE("stagger", "upgrade", "go");
@@ -109,7 +115,6 @@ static void write_cause(FILE *out, const struct prospect *prospect, const struct
     }
     if (count > NAMED_MAX)
         fprintf(out, " and %" PRIu32 " more", count - NAMED_MAX);
-    fputs(cause->advice, out);
 }
 
 static void write_way_out(FILE *out, const struct prospect *prospect)
@@ -119,25 +124,42 @@ static void write_way_out(FILE *out, const struct prospect *prospect)
     if (!prospect->has_time)
         fputs("; otherwise the upgrade has to move to a later height", out);
     else if (*shell_write_line(&cancel, line))
-        fprintf(out, "; or cancel the plan: `%s`", line);
+        fprintf(out, "; %scancel the plan: `%s`", is_plan_bad(prospect) ? "" : "or ", line);
     else
         fputs("; it is too late to cancel the plan", out);
 }
 
-const char *prospect_describe(const struct prospect *prospect, char text[PROSPECT_TEXT_MAX])
+/* A pager shows only the first words, so the command follows the worst cause. If the chain stops for
+ * good, the hosts do not matter. */
+static void write_causes(FILE *out, const struct prospect *prospect, const char *hint)
 {
-    enum outlook_answer answer = get_shown_answer(prospect);
+    bool needs_way_out = get_shown_answer(prospect) == OUTLOOK_WILL_NOT;
+    for (size_t i = 0; i < CAUSE_COUNT && ftell(out) < PROSPECT_TEXT_MAX / 2; i++) {
+        if (!is_cause_named(prospect, causes[i].part) ||
+            (prospect->outlook.is_fatal && causes[i].part < OUTLOOK_LEAVING))
+            continue;
+        write_cause(out, prospect, &causes[i]);
+        if (needs_way_out && is_plan_bad(prospect) && prospect->own != OUTLOOK_BLOCKING) {
+            write_way_out(out, prospect);
+            needs_way_out = false;
+        }
+        fprintf(out, "%s%s", causes[i].advice, hint);
+        hint = "";
+    }
+    if (needs_way_out)
+        write_way_out(out, prospect);
+}
+
+const char *prospect_describe(const struct prospect *prospect, const char *hint,
+                              char text[PROSPECT_TEXT_MAX])
+{
     text[0] = text[PROSPECT_TEXT_MAX - 1] = '\0';
     FILE *out = fmemopen(text, PROSPECT_TEXT_MAX - 1, "w");
     if (!out)
         return text;
     write_answer(out, prospect);
-    /* The last cause has to leave room for the way out. */
-    for (size_t i = 0; i < CAUSE_COUNT && ftell(out) < PROSPECT_TEXT_MAX / 2; i++)
-        if (answer != OUTLOOK_WILL_CONTINUE && is_cause_named(prospect, causes[i].part))
-            write_cause(out, prospect, &causes[i]);
-    if (answer == OUTLOOK_WILL_NOT)
-        write_way_out(out, prospect);
+    if (get_shown_answer(prospect) != OUTLOOK_WILL_CONTINUE)
+        write_causes(out, prospect, hint);
     (void)fclose(out);
     return text;
 }
@@ -170,7 +192,7 @@ static json_t *build_outlook_json(const struct agent *agent, const json_t *upgra
     if (prospect.name)
         object = json_pack("{s:o, s:s, s:o, s:o}", "name", json_text(prospect.name), "answer",
                            codes[get_shown_answer(&prospect)], "text",
-                           json_text(prospect_describe(&prospect, text)), "call",
+                           json_text(prospect_describe(&prospect, "", text)), "call",
                            list_validators_to_call(&prospect));
     prospect_free(&prospect);
     return object;

@@ -136,9 +136,10 @@ class Rehearsal(Network):
         self.schedule("--name", BAD, "--new-chain-id", "alone-2", ahead_s=900)
         self.wait_for_outlook("stops", "rehearsal")
         self.assertIn("upgrade prepare", self.wait_for_concern("rehearsal has failed")["remedy"])
-        (self.home / "data-rehearsal").touch()  # so that no further rehearsal can run
+        old = self.home / "cosmovisor/genesis/bin/node"
+        old.write_text(old.read_text().replace("\nexec ", '\n[ "$1" = export ] && exit 1\nexec '))
         self.prepare(self.agent, BAD, GOOD)
-        self.wait_for(lambda status: "already running" in str(status["upgrade"]["rehearsal"]))
+        self.wait_for(lambda status: "export failed" in str(status["upgrade"]["rehearsal"]))
         self.wait_for_outlook("continues")
 
 
