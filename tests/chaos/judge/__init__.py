@@ -70,6 +70,7 @@ INVARIANTS: dict[str, Callable[[History], Violations] | None] = {
     "no-crash": check_no_crash,
     "one-chain": None,
     "network-returns": None,
+    "outlook-holds": None,
 }
 DESIGNED = tuple(INVARIANTS)[:9]
 

@@ -105,6 +105,9 @@ class Chains:
 
     def note_proof(self, upgrade: Upgrade, block: ChainBlock) -> None:
         genesis, is_old_chain = self.history.chains[block.chain].genesis, block.chain == upgrade.chain
+        is_after_switch = is_old_chain and block.height > upgrade.last_height
+        if is_after_switch or genesis.software in upgrade.versions:
+            upgrade.continued_at = min(upgrade.continued_at, now())
         if block.height != (upgrade.last_height + 1 if is_old_chain else genesis.first_height) + TRIAL_BLOCKS:
             return
         upgrade.final_chains.append(block.chain)

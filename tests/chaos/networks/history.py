@@ -41,6 +41,11 @@ class Upgrade:
     final_chains: list[str] = field(default_factory=list)  # that have got the block that proves an attempt
     has_passed: bool = False  # the attempt that has become final is that of the new version
     fix: str = ""  # the version that all operators have brought for it during the halt
+    gaps: tuple[str, ...] = ()  # what each validator's operator has left undone (outlook.py)
+    continued_at: float = FOREVER  # the first block of the new version
+
+    def find_gap(self, number: int) -> str:
+        return self.gaps[number] if number < len(self.gaps) else ""
 
     @property
     def versions(self) -> tuple[str, ...]:

@@ -21,6 +21,7 @@ from .judge_hosts import (
     find_first_break,
 )
 from .judge_outcome import check_network_returns, check_one_chain, check_witnesses
+from .outlook import check_outlook_holds
 
 # As rules for one host, these know of one chain only. They judge the time before the first halt or reset, and HOST_CHECKS the rest.
 BEFORE_HALT = ("state-rises", "whole", "same-era", "good-stays", "never-jailed")
@@ -31,6 +32,7 @@ HOST_CHECKS: tuple[tuple[str, Callable[[NetworkHistory, HostRecord], Violations]
     ("nothing-lost", check_halt_data), ("same-era", check_eras), ("same-era", check_ended_plans), ("runs-installed", check_verdicts),
     ("requests-end", check_unpauses_end), ("ok-is-recent", check_stillness), ("group-keeps", check_group))
 NETWORK_CHECKS: dict[str, Callable[[NetworkHistory], Violations]] = {
+    "outlook-holds": check_outlook_holds,
     "one-chain": check_one_chain, "network-returns": check_network_returns, "fresh-evidence": check_witnesses}
 
 

@@ -34,7 +34,7 @@ def says_ready(word: dict[str, Any]) -> bool:
 
 
 def was_called_ready(host: HostRecord, upgrade: Upgrade) -> bool:
-    return says_ready(find_last_word(host, upgrade))
+    return says_ready(find_last_word(host, upgrade)) and not upgrade.find_gap(host.number)
 
 
 def was_return_promised(voters: list[HostRecord], upgrade: Upgrade) -> bool:

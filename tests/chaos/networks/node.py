@@ -71,6 +71,10 @@ class NetworkNodes(Nodes):
         if words[:1] == ["export"]:
             return await self.export_state(puppet, version, home)
         if words and words[0] in DEVNET_COMMANDS and "--help" not in words and (words[0] != "start" or home != HOME):
+            if words[0] == "start" and any(upgrade.find_gap(self.record.number) == "failed rehearsal"
+                                           for upgrade in self.seat.chains.history.upgrades):
+                puppet.say("panic: this build cannot read the genesis")
+                return 2
             puppet.tell("become " + "\t".join(list_program_words(version.software, *words)))
             return None
         return await super().play(puppet, version, behave)

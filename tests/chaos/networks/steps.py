@@ -1,6 +1,7 @@
 """What can happen in a network, in addition to the steps of one host. Each step gets the host on which it happens, or whose operator does it."""
 import asyncio
 import shutil
+from collections.abc import Sequence
 from typing import Any
 
 from ..history import FOREVER, Event, Period
@@ -52,7 +53,8 @@ async def vote_for_plan(cluster: Cluster, upgrade: Upgrade, absent: int | None) 
                                   *PLAN_OPTIONS[upgrade.kind], *image):
         return False
     cluster.proposals += 1
-    voters = [validator for validator in range(cluster.layout.validators) if validator != absent]
+    voters = [validator for validator in range(cluster.layout.validators)
+              if validator != absent and not upgrade.find_gap(validator).endswith("vote")]
     votes = await asyncio.gather(*(send_transaction(cluster, voter, "vote", "--proposal", str(cluster.proposals), "--option", "yes") for voter in voters))
     for host in cluster.hosts:
         if host.is_validator and not dict(zip(voters, votes, strict=True)).get(host.number):
@@ -70,10 +72,12 @@ async def insist(host: NetworkHost, line: str) -> None:
 
 async def prepare_host(host: NetworkHost, upgrade: Upgrade, version: Drawn) -> None:
     """UPGRADE.md, "The new version"."""
+    gap = upgrade.find_gap(host.number)
+    version = {"behaviour": "exits early"} if gap == "failed rehearsal" else version
     new = host.add_version(upgrade.software, upgrade.software, version)
     host.recorder.note(Event.UPGRADE_PLANNED, f"{upgrade.kind} to {upgrade.software}")
     await wait_until(lambda: host.is_up, FINAL_S)
-    option = host.offer(new)
+    option = "" if gap == "no binary" else host.offer(new)
     host.history.targets[upgrade.software] = new.name
     if option:
         await insist(host, f"stagger upgrade prepare --name {upgrade.software} {option}")
@@ -82,8 +86,17 @@ async def prepare_host(host: NetworkHost, upgrade: Upgrade, version: Drawn) -> N
         await asyncio.sleep(CONFIRMATION_S)
     elif host.drawn["confirmation"] != "none":
         await asyncio.sleep(upgrade.planned_at + SCHEDULING_S + 30 - now())
-    if host.drawn["confirmation"] != "none":
+    if host.drawn["confirmation"] != "none" and gap != "no confirmation":
         await insist(host, "stagger upgrade go")
+
+
+async def pause_by_hand(cluster: Cluster, upgrade: Upgrade) -> None:
+    """An agent would unpause a validator without a vote, so its operator stops that too."""
+    for host in cluster.hosts:
+        if upgrade.find_gap(host.number) == "paused without a vote":
+            await cluster.start_on(host, host.agent.stop())
+        if upgrade.find_gap(host.number).startswith("paused"):
+            await send_transaction(cluster, host.number, "pause", "--force")
 
 
 def is_ready_for_plan(cluster: Cluster) -> bool:
@@ -94,7 +107,8 @@ def is_ready_for_plan(cluster: Cluster) -> bool:
     return now() - cluster.chains.present.last_block_at < 2 * BLOCK_S
 
 
-async def upgrade_network(host: NetworkHost, kind: str, seconds: float, version: Drawn, bad_build: str, votes: bool = True) -> None:
+async def upgrade_network(host: NetworkHost, kind: str, seconds: float, version: Drawn, bad_build: str, votes: bool = True,
+                          gaps: Sequence[str] = ()) -> None:
     """It is due in so many seconds after the vote. With `bad_build`, this host's binary behaves so, and not as those of the others."""
     cluster, history = host.cluster, host.cluster.history
     async with cluster.planning:
@@ -106,8 +120,10 @@ async def upgrade_network(host: NetworkHost, kind: str, seconds: float, version:
         era = history.find_era(cluster.find_needed_software()) if is_rolling else number
         software = f"v0.4.{int(FIRST_SOFTWARE.rpartition('.')[2]) + number}"
         upgrade = Upgrade(kind, software, version["behaviour"], era, now(), due_at, history.present_chain)
+        upgrade.gaps = tuple(gaps)
         history.upgrades.append(upgrade)
         with cluster.root.enter():
+            await pause_by_hand(cluster, upgrade)
             upgrade.is_scheduled = await vote_for_plan(cluster, upgrade, None if votes else host.network.own_number)
     if not upgrade.is_scheduled:
         cluster.recorder.log("story", "the plan has not got all votes")

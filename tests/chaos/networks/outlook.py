@@ -1,0 +1,56 @@
+"""Draws upgrades for which some operators have left something undone, and holds the agents' answer
+before the halt against what happens (`outlook-holds`)."""
+import random
+
+from ..judge.facts import Violation, Violations
+from ..story import Story, pick
+from .history import HALTING_KINDS, NetworkHistory, Upgrade
+
+OUTLOOK_SEEDS = range(200001, 300001)
+GAPS = ("no confirmation", "no binary", "failed rehearsal", "no vote", "paused without a vote")
+AHEAD_S = 210  # after the vote
+SETTLED_S = 90  # before the halt: no one acts any more, and all reports have spread
+
+
+def draw_outlook_story(seed: int) -> Story:
+    """Consecutive seeds take one gap after the other, on one or two hosts, and can add a further
+    one. Validator 0 proposes, so it always votes."""
+    chance, gap = random.Random(f"{seed} outlook"), GAPS[seed % len(GAPS)]
+    count = chance.choice((4, 4, 4, 5))
+    gaps = [gap] * (1 if gap == "paused without a vote" else 2 - seed // len(GAPS) % 2)
+    gaps.append(pick(chance, {"": 6, "no confirmation": 1, "no binary": 1, "paused": 1}))
+    gaps += [""] * (count - 1 - len(gaps))
+    chance.shuffle(gaps)
+    kind = chance.choice(HALTING_KINDS[1:] if gap == "failed rehearsal" else HALTING_KINDS)
+    plan = {"do": "upgrade the network", "kind": kind, "seconds": AHEAD_S, "bad_build": "",
+            "version": {"behaviour": "good"}, "gaps": ["", *gaps],
+            "after": "the beginning", "wait": 0, "host": 0}
+    return Story({"chain": f"kira, {count} validators", "confirmation": "before the halt"}, [plan])
+
+
+def judge_answers(history: NetworkHistory, upgrade: Upgrade) -> Violations:
+    """Every validator has an agent here, so one in the set has to know the answer."""
+    has_continued = upgrade.continued_at < history.ending_began_at
+    truth = "continues" if has_continued else "stops"
+    for host in history.hosts:
+        statuses = [status for status in host.history.statuses
+                    if upgrade.due_at - SETTLED_S < status.at < upgrade.due_at - 5]
+        if not statuses and upgrade.find_gap(host.number) != "paused without a vote":
+            yield Violation(upgrade.due_at, "no answer before the halt", f"host {host.number}")
+        for status in statuses:
+            outlook = status.answer.get("outlook") or {}
+            detail = f"host {host.number}: {outlook.get('text')}"
+            alerts = any(one["kind"] in ("few-ready", "unready") and one["level"] == "critical"
+                         for one in status.answer["concerns"])
+            if outlook.get("answer") == "unknown" and not status.answer.get("in_set"):
+                continue
+            if outlook.get("answer") != truth:
+                yield Violation(status.at, f"the network {truth} against the answer", detail)
+            elif not has_continued and not alerts:
+                yield Violation(status.at, "no page before a halt that lasts", detail)
+
+
+def check_outlook_holds(history: NetworkHistory) -> Violations:
+    """Only in stories with gaps does nothing break, and no one act, after the answer."""
+    for upgrade in (upgrade for upgrade in history.upgrades if upgrade.gaps):
+        yield from judge_answers(history, upgrade)
