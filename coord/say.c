@@ -121,7 +121,7 @@ static const char *const tx_names[] = {
 };
 
 static const char *const step_names[] = {
-    [STEP_NONE] = "nothing", [STEP_STOP] = "stop",       [STEP_REINIT] = "reinitialise",
+    [STEP_NONE] = "nothing", [STEP_STOP] = "stop",       [STEP_REINIT] = "install",
     [STEP_START] = "start",  [STEP_RESTORE] = "restore",
 };
 

@@ -88,7 +88,8 @@ static json_t *judge_back(const struct agent *agent)
         return between && follower_is_in_sync(agent) ? reached("back", "in sync") : NULL;
     if (!agent_is_ready(agent))
         return NULL;
-    return between && agent_in_set(agent) ? reached("back", "in the set") : barred(agent);
+    return between && agent_in_set(agent) ? reached("back", "done: the validator is in the set")
+                                          : barred(agent);
 }
 
 /* It has signed a few blocks, and has exited before or after them: the previous version may return. */

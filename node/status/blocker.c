@@ -252,7 +252,8 @@ static const char *format_retry_time(struct instant at, char text[AGAIN_MAX])
  * Otherwise the code is NULL. */
 static struct agent_reason explain_step_delay(const struct agent *agent)
 {
-    static const char *const steps[] = {"", "stopping", "reinitialising", "starting", "restoring"};
+    static const char *const steps[] = {"", "stopping", "installing a version on", "starting",
+                                        "restoring"};
     const struct agent_node *node = &agent->node;
     enum coord_step_kind step = agent->core.memory.step;
     int64_t since_ms = zclock_mono() - node->step_ms;

@@ -241,7 +241,8 @@ class Commands(unittest.TestCase):
         self.good("ok-to-stop")
         self.assertIn("can stop the node", self.good("pause", "--reason", "again").out)  # it is so already
         self.assertEqual(self.good("unpause", "--wait", "--timeout", "60s").out.splitlines()[1:], [
-            "waiting for the node to catch up with the chain", "returning to the validator set", "waiting for the validator's signature", "in the set"])
+            "waiting for the node to catch up with the chain", "returning to the validator set", "waiting for the validator's signature",
+            "done: the validator is in the set"])
         ours = self.place.on_chain()
         self.assertEqual([ours["status"], ours["in_set"]], ["ACTIVE", True])
         self.refused(REFUSED, "nothing to unpause", "unpause", "--wait")

@@ -64,7 +64,7 @@ class Replay(unittest.TestCase):
         for text in ("--- the agent starts, journal: none", "the operator's command: reboot", "reason: new kernel",
                      "> send: join, in a block up to", "-> permit", "> send: pause, in a block up to",
                      "out of the set; 9 validators are live, the floor is 7", "> runtime: reinitialise",
-                     "step failed: reinitialise, attempt 1", "--- the agent starts, journal: kept",
+                     "step failed: install, attempt 1", "--- the agent starts, journal: kept",
                      "started in SYNCING, as recorded in the journal", "> send: unpause", "done, signing again"):
             self.assertIn(text, out)
         self.assertGreater(len(run("--all", self.path)[1]), len(out))

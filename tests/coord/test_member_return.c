@@ -207,7 +207,7 @@ static void jailed_is_said_and_nothing_sent(void **state)
            "-> OFFLINE\n"
            "step done: stop\n"
            "run reinitialise\n"
-           "step done: reinitialise\n"
+           "step done: install\n"
            "run start\n"
            "step done: start\n"
            "the node has started and is catching up with the chain\n"

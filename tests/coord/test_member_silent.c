@@ -87,7 +87,7 @@ static void a_reboot_waits_for_its_permit(void **state)
                    "-> OFFLINE\n"
                    "step done: stop\n"
                    "run reinitialise\n"
-                   "step done: reinitialise\n"
+                   "step done: install\n"
                    "run start\n"
                    "step done: start\n"
                    "the node has started and is catching up with the chain\n"
@@ -150,7 +150,7 @@ static void a_forced_reboot_needs_no_permit_and_no_unpause(void **state)
     (void)state;
     struct member_world *w = begin_open_chain();
     world_command(w, COMMAND_FORCE_REBOOT, WORLD_WORK_MS);
-    assert_false(w->node.up);
+    assert_true(coord_memory(&w->core)->forced);
     run_until_rest(w);
     assert_true(w->node.up);
     assert_false(coord_memory(&w->core)->forced);

@@ -42,7 +42,7 @@ static void a_whole_turn(void **state)
                    "-> OFFLINE\n"
                    "step done: stop\n"
                    "run reinitialise\n"
-                   "step done: reinitialise\n"
+                   "step done: install\n"
                    "run start\n"
                    "step done: start\n"
                    "the node has started and is catching up with the chain\n"
@@ -98,7 +98,7 @@ static const char effects_of_a_turn[] =
     "  run reinitialise\n"
     "runtime\n"
     "  persist OFFLINE\n"
-    "  step done: reinitialise\n"
+    "  step done: install\n"
     "  run start\n"
     "runtime\n"
     "  persist SYNCING\n"
@@ -342,7 +342,7 @@ static void the_floor_breaks_before_the_node_stops(void **state)
                    "-> OFFLINE\n"
                    "step done: stop\n"
                    "run reinitialise\n"
-                   "step done: reinitialise\n"
+                   "step done: install\n"
                    "run start\n"
                    "step done: start\n"
                    "the node has started and is catching up with the chain\n"
@@ -361,7 +361,7 @@ static void unpaused_by_somebody_else(void **state)
     world_until(w, COORD_DONE);
     world_story(w, "step done: stop\n"
                    "run reinitialise\n"
-                   "step done: reinitialise\n"
+                   "step done: install\n"
                    "run start\n"
                    "step done: start\n"
                    "the node has started and is catching up with the chain\n"
@@ -401,7 +401,7 @@ static void unpausing_from_the_wrong_state(void **state)
     world_until(w, COORD_DONE);
     world_story(w, "step done: stop\n"
                    "run reinitialise\n"
-                   "step done: reinitialise\n"
+                   "step done: install\n"
                    "run start\n"
                    "step done: start\n"
                    "the node has started and is catching up with the chain\n"
@@ -424,7 +424,7 @@ static void an_unpause_fails_and_is_sent_again(void **state)
     world_until(w, COORD_SETTLING);
     world_story(w, "step done: stop\n"
                    "run reinitialise\n"
-                   "step done: reinitialise\n"
+                   "step done: install\n"
                    "run start\n"
                    "step done: start\n"
                    "the node has started and is catching up with the chain\n"
@@ -448,7 +448,7 @@ static void an_unpause_is_lost_and_sent_again(void **state)
     world_until(w, COORD_SETTLING);
     world_story(w, "step done: stop\n"
                    "run reinitialise\n"
-                   "step done: reinitialise\n"
+                   "step done: install\n"
                    "run start\n"
                    "step done: start\n"
                    "the node has started and is catching up with the chain\n"
@@ -497,14 +497,14 @@ static void a_straggler_is_restored(void **state)
                    "-> OFFLINE\n"
                    "step done: stop\n"
                    "run reinitialise\n"
-                   "BROKEN: step failed: reinitialise, attempt 1\n");
+                   "BROKEN: step failed: install, attempt 1\n");
     world_wait(w, 5001);
     assert_int_equal(w->restores, 1);
     world_until(w, COORD_DONE);
     world_story(w, "run reinitialise\n"
-                   "BROKEN: step failed: reinitialise, attempt 2\n"
+                   "BROKEN: step failed: install, attempt 2\n"
                    "run reinitialise\n"
-                   "BROKEN: step failed: reinitialise, attempt 3\n"
+                   "BROKEN: step failed: install, attempt 3\n"
                    "BROKEN: restoring the previous version and its data\n"
                    "run restore\n"
                    "step done: restore\n"

@@ -98,7 +98,7 @@ static void test_a_turn(void **state)
     assert_in_range(seen.moves, 10, 30);
     assert_non_null(strstr(seen.sentences, "started without a journal"));
     assert_non_null(strstr(seen.sentences, "in the queue"));
-    assert_non_null(strstr(seen.sentences, "failed: reinitialise, attempt 1"));
+    assert_non_null(strstr(seen.sentences, "failed: install, attempt 1"));
     assert_non_null(strstr(seen.sentences, "started in SYNCING, as recorded in the journal"));
     assert_non_null(strstr(seen.sentences, "done, signing again"));
     record_close();
