@@ -173,8 +173,11 @@ static bool is_upgrade_cancelled(const struct agent *agent, const struct known_c
 {
     const struct chain_facts *facts = agent_facts(agent);
     const struct agreed_record *agreed = agreed_summarize(agent).record;
+    char arming[MESSAGE_ABOUT_MAX];
+    snprintf(arming, sizeof arming, "%.100s, halt-height", agreed->plan.name);
     if (agreed_is_plan(agreed, &agreed->plan) &&
-        message_is_same_case(known->about, agreed->plan.name))
+        (message_is_same_case(known->about, agreed->plan.name) ||
+         message_is_same_case(known->about, arming)))
         return false;
     return known->due_ms > agent_now().ms && facts->plan_at.known &&
            !(facts->next.present && message_is_same_case(known->about, facts->next.name));
