@@ -331,6 +331,9 @@ void concerns_remember(struct agent *agent, const struct concerns *all)
             listed = is_same_concern(known, &all->list[k]);
         if (listed)
             continue;
+        /* A different concern of its kind has taken its place, so it must not return later. */
+        if (concern_has_error(all, known->kind))
+            known->is_earlier = false;
         if (!(all->known >> known->kind & 1)) {
             known->is_listed = false;
             if (kept < CONCERNS_MAX)
