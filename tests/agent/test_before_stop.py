@@ -51,16 +51,18 @@ def test_a_request_waits_for_the_repair_and_force_insists(world):
     assert read_version(world) == "genesis"
 
 
-def test_a_turn_is_given_back_after_the_pause(world):
-    agent = start_agent(world)
-    pid = world.net.pid(0)
-    expect(agent, 0, "", "reboot")
-    agent.until(lambda status: status["state"] == "PAUSING", "it pauses")
-    (world.net.home_of(0) / "config/app.toml").write_text(TYPO)
-    agent.says("giving this turn back")
-    since = world.head()
-    world.until(lambda: world.signs(since), "it signs again")
-    assert world.net.pid(0) == pid and world.shows("its restart waits")
+def test_a_turn_is_given_back_after_the_pause():
+    with World() as world:
+        world.devnet("kira", 4, "--block-time", "2s")  # leaves time between the pause and the stop
+        agent = world.ready(0, world.in_its_hands(charter__block_time="2s"))
+        pid = world.net.pid(0)
+        expect(agent, 0, "", "reboot")
+        agent.until(lambda status: status["state"] == "PAUSING", "it pauses")
+        (world.net.home_of(0) / "config/app.toml").write_text(TYPO)
+        agent.says("giving this turn back")
+        since = world.head()
+        world.until(lambda: world.signs(since), "it signs again")
+        assert world.net.pid(0) == pid and world.shows("its restart waits")
 
 
 def test_a_hook_might_repair_it(world):

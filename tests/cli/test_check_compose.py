@@ -44,6 +44,9 @@ class Compose(Host):
         self.assertNotRegex(self.read_line(hook), "(?i)^(warning|FAILED)|compose ")
 
     def test_the_line_that_setup_prints_makes_the_hook(self) -> None:
+        self.make_home("/srv/home", chain="hub-4")
+        self.container |= {"Args": ["start", "--home=/home"],
+                           "Mounts": [{"Source": "/srv/home", "Destination": "/home"}]}
         notes = self.setup_host("--dry-run", "--chain", "cosmos")["notes"]
         self.assertIn("/share/stagger/keep-image --enable node --config ", " ".join(notes))
         self.put("srv/.env", "NODE_IMAGE=old\n")

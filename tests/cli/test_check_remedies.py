@@ -252,8 +252,8 @@ def test_a_line_fails_and_its_remedy_helps(host, one):
     text = host.await_line(one.topic, one.result, one.says)
     if one.breaks not in (agent_is_stopped, node_is_paused):
         host.try_reboot(one.breaks in CANNOT_START, one.says)
-        host.await_readiness(one.breaks not in (*CANNOT_START, backup_folder_is_missing)
-                             and one.topic != "upgrade")
+        if one.topic != "backup":  # the agent measures that room only every five minutes
+            host.await_readiness(one.breaks not in CANNOT_START and one.topic != "upgrade")
     command = re.search("`(.*?)`", text)[1]
     if isinstance(work, Path):
         command = command.replace("FILE", str(work))
