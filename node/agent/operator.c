@@ -83,6 +83,16 @@ static bool is_covered(const struct agent *agent, enum owner_routine routine)
     return owner_covers_routine(&sight, routine);
 }
 
+/* Returns whether a validator's node is down, and no blocks can show whether a spare signs. */
+static bool is_spare_unchecked(const struct agent *agent)
+{
+    if (!agent->guard.key.is_local || agent_is_follower(agent) || status_node_answers(agent))
+        return false;
+    const struct key_sight sight = guard_get_key_sight(agent);
+    return !sight.has_sources || !(sight.has_answer || sight.is_unasked || sight.is_answer_due) ||
+           guard_judge_chain(agent) == VERDICT_CHAIN_HALTED;
+}
+
 /* What the operator should know of a command that is obeyed; NULL: nothing. */
 static const char *note_of(const struct agent *agent, const struct agent_request *request,
                            char text[FAULT_MAX])
@@ -92,6 +102,9 @@ static const char *note_of(const struct agent *agent, const struct agent_request
     const char *target = reboot && agent->runtime ? runtime_target(agent->runtime) : "";
     if (agent->core.store_broken)
         return coord_reason_sentence(REASON_STORE);
+    if (request->question == ASK_UNPAUSE && is_spare_unchecked(agent))
+        return "not checked whether a spare signs, as no node of chain.others shows new blocks: "
+               "if you have started one, it must be off";
     if (request->until_boot && is_covered(agent, ROUTINE_PAUSE_UNTIL_BOOT))
         return "the node is stopped for an earlier maintenance, which the boot does not end: `stagger unpause` does";
     if (*target && runtime_traits(agent->runtime)->runs_commands &&

@@ -5,7 +5,8 @@
 
 #include "node/agent/desk.h"
 
-#define WAIT_FOR_QUIET_KEY "waiting for ten blocks without the other host's signature"
+#define WAIT_FOR_QUIET_KEY                                                                         \
+    "waiting for ten blocks without the other host's signature; Ctrl-C keeps the node down"
 
 /* Adds the keys `step` and `hindered` (JSON.md) to the news for this waiter. */
 void wait_step_add_json(const struct agent *agent, const struct agent_waiter *waiter,

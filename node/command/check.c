@@ -171,9 +171,9 @@ static void describe_key(struct host_check *check, const struct settings *settin
                     address);
     else if (*address)
         add_finding(check, TOPIC_KEY, RESULT_OK,
-                    "that of validator %.8s; it is not seen to sign elsewhere. That watch is a "
-                    "last net, not a fence: start a spare only after this host is powered off, or "
-                    "use a remote signer",
+                    "that of validator %.8s; it is not seen to sign elsewhere. The agent sees a "
+                    "second signer only after it has signed: start a spare only after this host "
+                    "is powered off, or use a remote signer",
                     address);
 }
 

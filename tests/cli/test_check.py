@@ -97,7 +97,7 @@ def test_the_key_of_a_remote_signer_is_not_said_to_be_watched():
     with World("cosmos") as world:
         net = world.devnet("cosmos", 7)
         world.ready(0, world.in_its_hands(0))
-        assert "not a fence" in " ".join(world.run(0, "stagger check").stdout.split())
+        assert "only after it has signed" in " ".join(world.run(0, "stagger check").stdout.split())
         config = net.home_of(0) / "config/config.toml"
         config.write_text('priv_validator_laddr = "tcp://127.0.0.1:26659"\n' + re.sub(r"(?m)^priv_validator_laddr.*", "", config.read_text()))
         assert "a remote signer holds it" in " ".join(world.run(0, "stagger check").stdout.split())
