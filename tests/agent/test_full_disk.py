@@ -3,7 +3,9 @@ import contextlib
 import shutil
 import signal
 import subprocess
+import tempfile
 import unittest
+from pathlib import Path
 
 from tests.runbook.world import World
 from tests.support.spare import Spare
@@ -11,6 +13,11 @@ from tests.support.strays import begin_maintenance
 
 
 def fill_disk(folder):
+    """Gives each file a second name first, so that the agent gains no room by removing one."""
+    names = Path(tempfile.mkdtemp(dir=folder))
+    for path in filter(Path.is_file, folder.iterdir()):
+        with contextlib.suppress(FileNotFoundError):
+            (names / path.name).hardlink_to(path)
     with contextlib.suppress(OSError), (folder / "filler").open("ab", buffering=0) as file:
         while True:
             file.write(bytes(4096))

@@ -18,13 +18,13 @@ class WithoutQuorum(unittest.TestCase):
         log = net.home / "node.log"
         log.touch()
         agent = world.ready(0, {"runtime.signs_on": "yes", "process.log": log})
-        (net.home_of(0) / "peers").write_text(f"{net.height(0)}\n")
+        world.by_hand(0, "v0.4.13-stops-after-20")
 
         def connect_signer() -> None:
             with log.open("a") as file:
                 file.write("9:02AM INF SignerListener: Connected module=privval\n")
-        connect_signer()
         world.wait_for("hangs", 90)
+        connect_signer()
         net.next_blocks(50, 1)
         self.assertEqual(world.shows("remote signer"), "", "one connection is ordinary")
         connect_signer()

@@ -60,6 +60,13 @@ class Maintenance(Case):
         self.agent.start()
         self.await_calm_stop()
 
+    def test_unpause_says_that_it_cannot_see_a_spare(self):
+        self.start_agent(self.world.in_its_hands(chain__others=None))
+        begin_maintenance(self.agent)
+        status, said = self.agent.command("unpause", "--wait")
+        self.assertEqual(status, 0, said)
+        self.assertIn("not checked whether a spare signs", said)
+
     def test_a_node_without_rpc_is_seen_by_its_signing_state(self):
         self.start_agent(self.world.in_its_hands())
         begin_maintenance(self.agent)
@@ -108,6 +115,9 @@ class MuteNode(Case):
         self.net.hand("program", str(self.world.program_of(0)), "--software", "v1-no-blocks")
         self.agent.start().until(lambda status: status.get("signing") is False and
                                  status["node"]["answers"], "it runs, and signs nothing")
+        self.agent.stop()
+        (self.agent.dir / "signing-state.json").unlink()  # it was never seen to rise
+        self.agent.start().until(lambda status: status["stage"] == "running", "the agent runs")
         self.net.next_blocks(10, 0)
         with Spare(self.net) as spare:
             spare.start(next_to_node=True)

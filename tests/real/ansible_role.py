@@ -82,6 +82,7 @@ class Play:
             status = json.loads(self.hosts.shell(address, "stagger status --json"))
             assert status["signing"] and status["runtime"]["driver"] == "process", status
             assert self.hosts.shell(address, "systemctl is-enabled stagger dcld || true").split() == ["enabled", "disabled"]
+            self.hosts.type(f"! ssh {address} systemctl restart dcld")
             assert self.hosts.shell(address, f"sha256sum {BINARY}").startswith(wanted)
             self.assert_no_secret(self.hosts.shell(address, "journalctl --no-pager"))
         rows = json.loads(self.hosts.type(f"stagger watch --json --agent x:{TOKEN}@{FIRST}:26680 x:{TOKEN}@{SECOND}:26680 || true"))["agents"]

@@ -12,10 +12,12 @@ import pytest
 from tests import SOURCE
 
 HOSTS = ["a", "b", "c"]
+BAR = "sh -c bar    # a comment"
 SETUP = {"changed": True, "differences": [], "changes": [], "notes": [], "ready": True, "config": "/etc/stagger/agent.conf",
-         "next": ["systemctl disable --now node"], "node": {"unit": "node"}}
+         "next": [BAR, "systemctl disable --now node"], "node": {"unit": "node"}}
 STATUS = {"stage": "running", "node": {"answers": True, "catching_up": False}, "signing": True, "validator": True}
 STAND_INS = {
+    "bar": 'echo "$HOST bars" >> "$EVENTS"',
     "systemctl": """case " $* " in
 *" show "*) printf 'LoadState=loaded\\nActiveState=active\\n' ;;
 *" stop "*) echo "$HOST stops" >> "$EVENTS"; touch "$EVENTS.$HOST" ;;
@@ -50,6 +52,6 @@ def run_plays(folder, forks, plays):
                          ids=["again_in_reverse", "free", "in_batches"])
 def test_nodes_are_taken_over_one_at_a_time(tmp_path, forks, plays):
     events = run_plays(tmp_path, forks, plays)
-    order = [event.split()[0] for event in events[::2]]
+    order = [event.split()[0] for event in events[::3]]
     assert sorted(order) == sorted(HOSTS * len(plays))
-    assert events == [f"{host} {event}" for host in order for event in ("stops", "signs")]
+    assert events == [f"{host} {event}" for host in order for event in ("bars", "stops", "signs")]

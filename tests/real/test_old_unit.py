@@ -98,7 +98,8 @@ class Host:
     def await_verdict(self, pattern, limit_s):
         """Waits until the line of `status --check` matches, and prints how long that took."""
         def match():
-            return re.search(f".*{pattern}.*", self.machine.ask("stagger", "status", "--check").stdout)
+            said = self.machine.ask("stagger", "status", "--check").stdout
+            return re.search(f".*{pattern}.*", said)
         began = time.monotonic()
         line = poll(match, pattern, limit_s, 0.5)[0]
         print(f"after {time.monotonic() - began:.1f} s: {line}")

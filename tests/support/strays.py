@@ -16,21 +16,26 @@ from tests.runbook.world import World
 from tests.support.agent_case import Agent
 from tests.support.net import skip
 
-LOCKER = """import fcntl, signal, sys
-lock = open(sys.argv[1], "w")
+LOCKER = """import fcntl, os, sys
+lock = os.open(sys.argv[1], os.O_RDWR | os.O_CREAT)
 fcntl.flock(lock, fcntl.LOCK_EX)
-signal.pause()
+os.set_inheritable(lock, True)
+os.execvp(sys.argv[2], sys.argv[2:])
 """
 
 
 def begin_maintenance(agent: Agent, *options: str) -> None:
     """Repeats the pause, which is refused until the other validators count as live."""
-    words = ("pause", "--force", "--reason", "work", "--wait", *options)
+    words = ("pause", "--force", "--reason", "work", "--expected", "5m", "--wait", *options)
     agent.asked(lambda: agent.command(*words)[0] == 0, "the pause")
 
 
 def start_process(world: World, *words: str | Path) -> subprocess.Popen[bytes]:
-    process = subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    """Starts a program that has a database locked, as real nodes and tools have."""
+    database = world.net.home_of(0) / "data/application.db"
+    database.mkdir(exist_ok=True)
+    process = subprocess.Popen([sys.executable, "-c", LOCKER, database / "LOCK", *words],
+                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     world.stack.callback(process.wait)
     world.stack.callback(process.kill)
     return process
@@ -42,9 +47,7 @@ def start_stray_node(world: World) -> subprocess.Popen[bytes]:
 
 def start_tool(world: World) -> subprocess.Popen[bytes]:
     """Starts a process that only locks a database, as one that prunes it does."""
-    database = world.net.home_of(0) / "data/application.db"
-    database.mkdir(exist_ok=True)
-    return start_process(world, sys.executable, "-c", LOCKER, database / "LOCK")
+    return start_process(world, "sleep", "3600")
 
 
 class OldUnit:
