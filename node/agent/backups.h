@@ -4,8 +4,8 @@
 
 #include "node/state/state.h"
 
-/* Begins the backup of a patch that waits for its turn, and measures what backups hold on a disk that
- * is filling up. Call it each second. */
+/* Begins the backup of a patch that waits for its turn, and measures what backups hold on a disk
+ * that is filling up. Call it each second. */
 void agent_poll_backups(struct agent *agent);
 
 #endif

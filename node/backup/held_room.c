@@ -22,7 +22,8 @@ struct room {
     time_t oldest_s;
 };
 
-/* Adds a folder that is on the disk and is not `source` itself, without what it shares with that. */
+/* Adds a folder that is on the disk and is not `source` itself, without what it shares with
+ * that. */
 static void add_folder(struct room *room, const char *path, const char *source, bool can_be_named)
 {
     struct stat about, original;

@@ -44,8 +44,8 @@ struct tree_copy {
     /* The node cannot run without this copy, so only TREE_TIGHT_BYTES have to stay free, and none if no byte is copied. */
     bool is_tight;
     bool only_links; /* no byte is copied: files that cannot be hard links are left out */
-    /* `to` holds an earlier copy and nobody works in `from`, so each folder is listed only once, and
-     * the hard links that are there already are not looked at. */
+    /* `to` holds an earlier copy and nobody works in `from`, so each folder is listed only once,
+     * and the hard links that are there already are not looked at. */
     bool is_update;
 };
 

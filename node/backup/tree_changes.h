@@ -1,5 +1,5 @@
-/* Compares a folder with an earlier copy of hard links, by their listings alone. A large database has
- * 200,000 tables, and a system call for each would keep its node down for seconds. */
+/* Compares a folder with an earlier copy of hard links, by their listings alone. A large database
+ * has 200,000 tables, and a system call for each would keep its node down for seconds. */
 #ifndef STAGGER_NODE_BACKUP_TREE_CHANGES_H
 #define STAGGER_NODE_BACKUP_TREE_CHANGES_H
 
@@ -24,8 +24,8 @@ struct tree_changes {
     struct tree_changes *next;
 };
 
-/* Returns the comparison of two open folders, from the list `known` or else added to it. Returns NULL
- * if one cannot be listed. */
+/* Returns the comparison of two open folders, from the list `known` or else added to it. Returns
+ * NULL if one cannot be listed. */
 const struct tree_changes *tree_changes_find(struct tree_changes **known, int source, int copy);
 
 void tree_changes_free(struct tree_changes **known);

@@ -48,8 +48,8 @@ bool tree_is_contained(const struct tree_part *part, const char *other);
  * none. */
 uint64_t tree_freed_bytes(const struct tree_part *part);
 
-/* Returns the bytes that a copy holds in addition to the folder `source`. A file that several copies
- * share counts for each in part. */
+/* Returns the bytes that a copy holds in addition to the folder `source`. A file that several
+ * copies share counts for each in part. */
 uint64_t tree_count_held_bytes(const struct tree_part *part, const char *source);
 
 /* Returns whether a file in the folder was written or created after that moment; renaming does not

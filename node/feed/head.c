@@ -8,9 +8,9 @@
 
 /* --- asking --- */
 
-/* Returns how old a provider's latest commit can be if that serves as its status, or else 0. It does
- * while others keep a light feed going: the commit is also the top's header and seal, and the key's
- * watch needs it too. */
+/* Returns how old a provider's latest commit can be if that serves as its status, or else 0. It
+ * does while others keep a light feed going: the commit is also the top's header and seal, and the
+ * key's watch needs it too. */
 static int64_t choose_head_age_ms(const struct feed *feed, uint32_t endpoint)
 {
     const struct endpoint *own = &feed->endpoints[feed->own];

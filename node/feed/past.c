@@ -214,7 +214,8 @@ static bool have_all_signed(const struct feed_past *past)
     return true;
 }
 
-/* Asks for what the next older boundary lacks, or adds it. Returns false if there is none to read. */
+/* Asks for what the next older boundary lacks, or adds it. Returns false if there is none to
+ * read. */
 static bool advance_reading(struct feed *feed)
 {
     struct feed_past *past = feed->past;

@@ -1,5 +1,5 @@
-/* Reads the boundaries before the feed's first one from the own node, so that an agent which has just
- * started knows who is lost and who is rested (coord/OPEN.md).
+/* Reads the boundaries before the feed's first one from the own node, so that an agent which has
+ * just started knows who is lost and who is rested (coord/OPEN.md).
  *
  *     two hours earlier  <--  E - 8q  <--  E - 4q  <--  E, the first boundary  -->  the feed
  *                             for each: headers, V(E + 1), the last commits of a quarter
@@ -12,7 +12,8 @@
 
 #include "node/feed/feed.h"
 
-/* Has the past read to its end. Otherwise it is read only until each silent member was last live. */
+/* Has the past read to its end. Otherwise it is read only until each silent member was last
+ * live. */
 void feed_want_past(struct feed *feed);
 
 /* The feed calls this after each block that its boundaries have taken. */

@@ -109,7 +109,8 @@ static bool set_fits(struct feed *feed, const struct set_ask *into, struct fault
 }
 
 /* Completes a set that has its first page with the further pages of the latest one, and returns
- * whether the header promises just that. Most delegations go to the validators of the first page. */
+ * whether the header promises just that. Most delegations go to the validators of the first
+ * page. */
 static bool borrow_later_pages(struct feed *feed, struct set_ask *into)
 {
     const struct set *latest = feed->kept[(feed->keep_at - 1) % FEED_SETS_KEPT];

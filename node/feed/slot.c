@@ -120,8 +120,8 @@ void feed_results_again(struct feed *feed)
     feed_want_results(feed, slot, 0);
 }
 
-/* Returns whether only the time of this header matters to the open draw. The last such slot promises
- * the set that has signed the first commit which is read. */
+/* Returns whether only the time of this header matters to the open draw. The last such slot
+ * promises the set that has signed the first commit which is read. */
 static bool is_old(const struct feed *feed, const struct slot *slot)
 {
     return feed->boundaries && feed->config.follow && slot->height + 2 <= feed->full_from.n;
@@ -276,8 +276,8 @@ void feed_take_meta(struct feed *feed, const struct call *call, struct reply_hea
     feed_take_head(feed, call, &head);
 }
 
-/* A node that lags, or a cache, gives a provisional commit. That is no lie, and the block itself has
- * the final one. */
+/* A node that lags, or a cache, gives a provisional commit. That is no lie, and the block itself
+ * has the final one. */
 void feed_take_last(struct feed *feed, const struct call *call, struct reply_commit *last)
 {
     struct reply_block block = feed_slot(feed, call->height)->block;

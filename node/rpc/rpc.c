@@ -351,7 +351,8 @@ static void fail_call(struct rpc *rpc, struct call *call)
     answer_call(rpc, call, &answer);
 }
 
-/* Ends a waiting call with the result of an earlier one, which the owner can cause to be dropped. */
+/* Ends a waiting call with the result of an earlier one, which the owner can cause to be
+ * dropped. */
 static void share_result(struct rpc *rpc, struct call *call, const struct shared_result *shared)
 {
     json_t *result = json_incref(shared->result);

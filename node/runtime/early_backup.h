@@ -24,8 +24,8 @@ struct early_backup {
 void early_backup_start(struct early_backup *early, struct runtime *runtime, zloop_t *loop,
                         const struct settings *settings, const char *target, const char *last);
 
-/* Does the same for a patch, unless an upgrade has begun a copy. A turn can be hours away, and links
- * keep the tables that the node removes, so the copy is made again each hour. */
+/* Does the same for a patch, unless an upgrade has begun a copy. A turn can be hours away, and
+ * links keep the tables that the node removes, so the copy is made again each hour. */
 void early_backup_start_for_patch(struct early_backup *early, zloop_t *loop,
                                   const struct settings *settings, const char *last);
 

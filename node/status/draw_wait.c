@@ -19,7 +19,8 @@ bool draw_wait_is_queued(const struct agent *agent)
 
 /* --- weighing --- */
 
-/* Returns this host's clock minus the chain's. A header has the time of the previous block's votes. */
+/* Returns this host's clock minus the chain's. A header has the time of the previous block's
+ * votes. */
 static int64_t measure_clock_ms(const struct open_boundary *at, struct height head,
                                 struct instant now)
 {
@@ -27,7 +28,8 @@ static int64_t measure_clock_ms(const struct open_boundary *at, struct height he
     return instant_since(now, at->time) - (int64_t)(head.n - at->height.n + 1) * block_ms;
 }
 
-/* A node that has signed the latest commits does not lag, so blocks that seem old tell of its clock. */
+/* A node that has signed the latest commits does not lag, so blocks that seem old tell of its
+ * clock. */
 static enum draw_obstacle find_obstacle(const struct boundary *latest, enum open_reason reason,
                                         struct height head, struct instant now)
 {
@@ -144,13 +146,15 @@ static const char *describe_obstacle(const struct draw_wait *wait, const struct 
             "are down, or their votes come too late",
             wait->signed_percent);
     case HELD_BY_HEAVY:
-        return "this validator has so much voting power that the chain would stop without it and one more";
+        return "this validator has so much voting power that the chain would stop without it "
+               "and one more";
     case HELD_BY_UNSIGNED:
         return "the commits that the draw counts often lack this validator's signature";
     case HELD_BY_LATE:
         return "the agent gets the blocks too late to use a permit, since the node answers slowly";
     case HELD_BY_PACE:
-        return "the chain's blocks have changed their pace, which the draw follows every 256 blocks";
+        return "the chain's blocks have changed their pace, which the draw follows "
+               "every 256 blocks";
     default:
         return "others were ahead in each draw so far, which is chance and passes by itself";
     }
@@ -174,12 +178,13 @@ void concerns_check_draw(const struct agent *agent, struct concerns *all)
         return;
     const struct agent_permit permit = permit_decide(agent, agent->core.memory.expected_ms);
     bool has_draw = boundaries_latest(agent->follow.boundaries, &latest);
-    struct concern *concern = concern_add(
-        all, MESSAGE_CARE, MESSAGE_WARNING, "draw", 0,
-        "the requested turn has not come in %s: %s. If the work cannot wait, choose a quiet moment for %s",
-        concern_format_duration(wait->held_ms, waited),
-        has_draw ? describe_obstacle(wait, latest.at, cause) : permit.why.sentence,
-        advise_skipping_turn(agent));
+    struct concern *concern =
+        concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "draw", 0,
+                    "the requested turn has not come in %s: %s. If the work cannot wait, "
+                    "choose a quiet moment for %s",
+                    concern_format_duration(wait->held_ms, waited),
+                    has_draw ? describe_obstacle(wait, latest.at, cause) : permit.why.sentence,
+                    advise_skipping_turn(agent));
     if (is_clock)
         concern_set_remedy(agent, concern, SHELL_LINE("timedatectl", "set-ntp", "true"));
 }

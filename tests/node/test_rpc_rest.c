@@ -12,7 +12,8 @@
 static const struct rest_call feed = {.kind = 1}, query = {.kind = 2},
                               watch = {.kind = 1, .is_for_key = true};
 
-/* Offers the call ten times a second to a provider that fails, and returns how often it was sent. */
+/* Offers the call ten times a second to a provider that fails, and returns how often it was
+ * sent. */
 static uint32_t count_tries(struct rest *rest, struct rest_call call, enum rest_failure failure,
                             int64_t from_ms, int64_t span_ms)
 {
