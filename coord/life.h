@@ -114,8 +114,6 @@ struct life_sight {
     bool has_chain_halted;
     bool has_reached_upgrade; /* the chain is at an upgrade's height, or beyond it */
     bool was_upgrade_due; /* its plan still stood at that height, or the node has halted there */
-    /* The node was started with files that are neither the trial's nor the previous version's. */
-    bool is_content_replaced;
 };
 
 enum life_event {
