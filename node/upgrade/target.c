@@ -181,13 +181,20 @@ bool target_is_rolling(const struct agent *agent, const char *target)
            is_version_of_plan(agent, plan->name, target);
 }
 
-bool target_has_upgrade_failed(const struct agent *agent)
+/* An endless loop looks like a migration, so only the operator's --force calls that a failure. */
+static bool has_upgrade_failed(const struct agent *agent, bool is_forced)
 {
     if (at_height_get_failing_name(agent))
         return true;
+    bool might_migrate = agent->alarm.is_migrating || agent->alarm.might_migrate_unseen;
     return life_awaits_upgrade(&agent->owner.life) && !agent->guard.progress.answers &&
            zclock_mono() - agent->upgrade->at_height.supervised.started_ms >= OPENING_MS &&
-           !agent->alarm.is_migrating && !agent->alarm.might_migrate_unseen;
+           (is_forced || !might_migrate);
+}
+
+bool target_has_upgrade_failed(const struct agent *agent)
+{
+    return has_upgrade_failed(agent, true);
 }
 
 bool target_is_awaited(const struct agent *agent)
@@ -197,7 +204,7 @@ bool target_is_awaited(const struct agent *agent)
     if (!at_height->is_supervised || agent->upgrade->program.kind == VERSIONS_IN_TREE ||
         !*at_height->plan.name || agent_is_in_maintenance(agent))
         return false;
-    return is_starting || target_has_upgrade_failed(agent) ||
+    return is_starting || has_upgrade_failed(agent, false) ||
            height_find_due_plan(&at_height->facts).height > 0;
 }
 
@@ -205,7 +212,7 @@ bool target_is_awaited(const struct agent *agent)
 bool target_overrules(const struct agent *agent, const char *target, bool is_forced)
 {
     char text[FAULT_MAX];
-    if (!*target || !target_has_upgrade_failed(agent))
+    if (!*target || !has_upgrade_failed(agent, is_forced))
         return false;
     if (at_height_is_overruled(agent) && strcmp(target, agent->owner.life.upgrade.name) == 0)
         return true;

@@ -24,7 +24,8 @@ MUST_CHECK bool target_check_fits(const struct agent *agent, const char *target,
  * That needs no turn. */
 bool target_is_awaited(const struct agent *agent);
 
-/* Returns whether an upgrade at a height has failed here: a step has, or its version exits, hangs or does nothing. */
+/* Returns whether an upgrade at a height counts as failed for a request with --force: a step has
+ * failed, or its version exits or does not answer, even if it might be migrating. */
 bool target_has_upgrade_failed(const struct agent *agent);
 /* Returns whether the request then puts an earlier version in the upgrade's place (`can-overrule`), or takes that back. */
 bool target_overrules(const struct agent *agent, const char *target, bool is_forced);
