@@ -232,7 +232,7 @@ static struct advice advise_handing_halt_over(const struct agent *agent, const c
         shell_add_word(&line, takes_image ? "--image" : "--file");
         shell_add_word(&line, takes_image ? "IMAGE" : "FILE");
     }
-    return remedy_advise(line, " does both for you");
+    return remedy_advise(line, " installs it, and removes that setting");
 }
 
 struct advice advise_next_version(const struct agent *agent)
