@@ -7,19 +7,6 @@
 
 #define AT_ONCE_MS 1
 
-const char *status_deny_stop(const struct agent *agent)
-{
-    enum stopped_verdict verdict = stopped_get_verdict(agent);
-    if (verdict == STOPPED_NOT_EXPECTED || verdict == STOPPED_SEEN)
-        return NULL;
-    if (verdict == STOPPED_EXITING)
-        return "waiting for the node to exit";
-    if (!runtime_driver(agent->settings)->starts)
-        return "the node runs; `stagger unpause` ends the maintenance";
-    return verdict == STOPPED_RUNS ? "its node runs, although it should be down"
-                                   : "its node has been started, although it should be down";
-}
-
 /* Advises how to stop the process. Its unit is stopped only if that is known to be the node's: a
  * node can also run in the unit of cron or of sshd. */
 static struct advice advise_on_stop(const struct agent *agent, const struct holder *holder)

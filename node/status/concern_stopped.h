@@ -13,7 +13,7 @@
 void concerns_check_stopped(const struct agent *agent, struct concerns *all);
 
 /* Returns the sentence that has to replace "the node is stopped", or NULL if nothing was seen that
- * contradicts it. */
+ * contradicts it (status.c). */
 const char *status_deny_stop(const struct agent *agent);
 
 /* Explains what runs the node, and how to stop it. It needs a sentence from status_deny_stop(). */

@@ -95,6 +95,19 @@ static const char *describe_offline_state(const struct agent *agent,
                : "out of the set; you can stop the node now, and `stagger unpause` later";
 }
 
+const char *status_deny_stop(const struct agent *agent)
+{
+    enum stopped_verdict verdict = stopped_get_verdict(agent);
+    if (verdict == STOPPED_NOT_EXPECTED || verdict == STOPPED_SEEN)
+        return NULL;
+    if (verdict == STOPPED_EXITING)
+        return "waiting for the node to exit";
+    if (!runtime_driver(agent->settings)->starts)
+        return "the node runs; `stagger unpause` ends the maintenance";
+    return verdict == STOPPED_RUNS ? "its node runs, although it should be down"
+                                   : "its node has been started, although it should be down";
+}
+
 /* Returns the sentence for the agent's present state. */
 static const char *describe_state(const struct agent *agent, const struct validator_status *status)
 {

@@ -17,7 +17,7 @@ class WithoutQuorum(unittest.TestCase):
         net = world.devnet()
         log = net.home / "node.log"
         log.touch()
-        agent = world.ready(0, {"runtime.signs_on": "yes", "process.log": log})
+        world.ready(0, {"runtime.signs_on": "yes", "process.log": log})
         world.by_hand(0, "v0.4.13-stops-after-20")
 
         def connect_signer() -> None:

@@ -2,7 +2,12 @@
 from __future__ import annotations
 
 from tests.runbook.world import Acts, World, scene
-from tests.support.strays import OldUnit, begin_maintenance, start_stray_node, start_tool
+from tests.support.strays import (
+    OldUnit,
+    begin_maintenance,
+    start_stray_node,
+    start_tool,
+)
 
 
 @scene("report_running_node", says="although it should be down", chains=("cosmos",))
