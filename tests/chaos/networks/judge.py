@@ -24,7 +24,8 @@ from .judge_outcome import check_network_returns, check_one_chain, check_witness
 from .outlook import check_outlook_holds
 
 # As rules for one host, these know of one chain only. They judge the time before the first halt or reset, and HOST_CHECKS the rest.
-BEFORE_HALT = ("state-rises", "whole", "same-era", "good-stays", "never-jailed")
+BEFORE_HALT = ("state-rises", "whole", "same-era", "good-stays", "never-jailed",
+               "undone-on-evidence")
 # These need simulated members of a group, an agreed height, or an operator who has means of his own.
 NOT_IN_NETWORKS = ("group-keeps", "halts-at-height", "recovers")
 HOST_CHECKS: tuple[tuple[str, Callable[[NetworkHistory, HostRecord], Violations]], ...] = (
