@@ -9,6 +9,7 @@
 #include "node/feed/internal.h"
 
 #define OPEN_BLOCKS 16
+#define OPEN_BLOCKS_OF_PROVIDER 8 /* each costs up to three of its calls */
 
 /* --- the first range --- */
 
@@ -37,10 +38,10 @@ static void demand(const struct charter *c, struct height boundary, uint64_t *bl
 
 /* The open draw needs the times between two eras, and the last commits of a quarter: it begins with those of the next one where
  * these are not enough. */
-static void demand_open(struct height head, uint64_t *blocks, uint64_t *sets)
+static void demand_open(struct height head, bool is_own, uint64_t *blocks, uint64_t *sets)
 {
     *sets = height_before(head, head.n % OPEN_ERA + OPEN_ERA).n;
-    *blocks = height_before(head, OPEN_BLOCKS).n;
+    *blocks = height_before(head, is_own ? OPEN_BLOCKS : OPEN_BLOCKS_OF_PROVIDER).n;
 }
 
 static uint64_t at_least(uint64_t value, uint64_t least)
@@ -53,7 +54,7 @@ static void set_first(struct feed *feed, struct height boundary)
     const struct feed_config *config = &feed->config;
     uint64_t earliest = earliest_of_all(feed), blocks = 0, sets = 0;
     if (config->chain->kind == CHAIN_OPEN && config->follow)
-        demand_open(feed->head, &blocks, &sets);
+        demand_open(feed->head, feed->leader == feed->own, &blocks, &sets);
     else if (!config->everything)
         demand(&config->charter, boundary, &blocks, &sets);
     feed->first = height_at(at_least(sets, earliest));
