@@ -30,7 +30,7 @@
 /* [chain] */
 IS_CHOICE(CHAIN_KIND, "chain", "kind", "chain", "kira", chain_names, "KIND",
           "the kind of chain; if it is not set, commands such as `stagger chain` ask the node, "
-          "but the agent uses the default")
+          "and so does the agent at its start")
 IS_TEXT(CHAIN_ID, "chain", "id", "chain-id", NULL, 1, 50, "ID",
         "the chain id that the nodes must have; by default the one that they report")
 IS_URL(CHAIN_NODE, "chain", "node", "node", "http://127.0.0.1:26657", "RPC of your own node")
