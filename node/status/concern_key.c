@@ -182,9 +182,12 @@ void concerns_report_key_elsewhere(const struct agent *agent, struct concerns *a
                     CONCERN_ELSEWHERE, 0, "%s", advice.text);
     if (concern_set_remedy(agent, concern, advice.remedy) && is_planned)
         concern->settle_ms = CONCERN_NEVER_SENT;
+    /* The signatures of a node that runs here cannot be told from the spare's. */
+    bool signs_here = guard_does_second_signer_run(agent) && status_node_answers(agent) &&
+                      !agent->alarm.is_silent;
     if (status_does_spare_sign(agent))
         all->known |= 1u << MESSAGE_NODE | 1u << MESSAGE_AWAY | 1u << MESSAGE_SIGNING;
-    else if (is_spare_silent(agent) && !is_returning && !is_known_out_of_set(agent))
+    else if (is_spare_silent(agent) && !is_returning && !is_known_out_of_set(agent) && !signs_here)
         report_silent_spare(agent, all);
 }
 

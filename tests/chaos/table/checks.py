@@ -12,7 +12,7 @@ from .cells import ALERT_S, NODE_TROUBLES, Cell, Due
 LOOK_S = 6  # between two statuses
 SEEN_S = 20  # in which the agent has to notice a node that answers
 LEVELS = ("info", "warning", "error", "critical")
-CALLED_STOPPED = re.compile(r"(?<!container )node (is stopped|is not started|stays down)")
+CALLED_STOPPED = re.compile(r"(?<!container )(?<!other )node is (stopped|not started|kept down)")
 HIDES, UNSEEN, NOISE = "work-hides-nothing", "stopped-is-seen", "true-status"
 Findings = Iterator[tuple[str, Violation]]  # with the name of the invariant
 
