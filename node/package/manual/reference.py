@@ -47,22 +47,39 @@ def format_settings(run: Command) -> str:
     return f"{text}\n{WRITTEN_BY}"
 
 
-def format_command(command: Command) -> str:
-    text = f"\n{'#' * (1 + len(command.words))} {' '.join(command.words)}\n\n```text\n" + "\n".join(command.help.usage) + "\n```\n"
+def format_references(repeated: dict[str, list[str]]) -> str:
+    """Returns the sentence that refers to the commands under which these options are described."""
+    parts = [f"{', '.join(options)} as in [{name}](#{name.replace(' ', '-')})"
+             for name, options in repeated.items()]
+    return f"\nThe command takes {'; '.join(parts)}.\n" if parts else ""
+
+
+def format_command(command: Command, described: dict[tuple[str, str], str]) -> str:
+    """Returns the command's section. `described` has the command under which each option and
+    meaning was first shown, and gets those of this command."""
+    name = " ".join(command.words)
+    repeated: dict[str, list[str]] = {}
+    text = f"\n{'#' * (1 + len(command.words))} {name}\n\n```text\n" + "\n".join(command.help.usage) + "\n```\n"
     for block in command.help.blocks:
         rows = [row for row in block.rows if row.name.startswith("-") and row.name not in ("--help", "--config") and not SETTING.fullmatch(row.text)]
+        for row in rows.copy():
+            first = described.setdefault((format_option(row), row.text), name)
+            if first != name:
+                repeated.setdefault(first, []).append(format_option(row))
+                rows.remove(row)
         if block.text.startswith("Examples:\n"):
             text += "\n" + "".join(f"    {line}\n" for line in block.text.splitlines()[1:])
         elif block.text and (rows or not block.rows) and not block.text.startswith("`stagger "):
             text += f"\n{escape_text(block.text)}\n"
         if rows:
             text += "\n|option|meaning|\n|---|---|\n" + "".join(f"|{format_option(row)}|{escape_text(row.text)}|\n" for row in rows)
-    return text
+    return text + format_references(repeated)
 
 
 def format_options(root: Command) -> str:
     index = "".join(f"|[{one.words[0]}](#{one.words[0]})|{escape_text(one.about)}|\n" for one in root.below)
-    bodies = "".join(format_command(one) for top in root.below for one in top.all())
+    described: dict[tuple[str, str], str] = {}
+    bodies = "".join(format_command(one, described) for top in root.below for one in top.all())
     return f"{OPTIONS_HEAD}\n|command|what it does|\n|---|---|\n{index}{bodies}\n{WRITTEN_BY}"
 
 
