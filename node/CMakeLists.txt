@@ -503,6 +503,7 @@ add_library(stagger_node STATIC
     status/concern_outage.c
     status/concern_outlook.c
     status/concern_proposal.c
+    status/concern_standing.c
     status/concern_stopped.c
     status/concern_upgrade.c
     status/concern_validator.c
@@ -512,6 +513,7 @@ add_library(stagger_node STATIC
     status/jail.c
     status/planned.c
     status/status.c
+    status/symptoms.c
     "${example_table}"
     "${page_table}"
     history/download.c

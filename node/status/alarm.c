@@ -1,10 +1,8 @@
 /* Gathers the excuses and the other facts for the last alarm, and keeps its answer (alarm.h). */
 #include "node/status/alarm.h"
 
-#include <inttypes.h>
 #include <string.h>
 
-#include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
@@ -12,9 +10,7 @@
 #include "node/status/planned.h"
 #include "node/status/status.h"
 #include "node/upgrade/upgrade.h"
-#include "proto/base/input.h"
 
-#define TURN_FILE "turn-began"
 #define STATE_SYNC_FILE "state-sync-began"
 #define AROUND_BLOCKS 12 /* that a turn takes in addition to its work */
 #define UNMEASURED_PACE_MS 6000
@@ -43,53 +39,6 @@ static int64_t track_duration_ms(int64_t *since_ms, bool is_so)
     return measure_age_ms(*since_ms);
 }
 
-int64_t alarm_measure_evidence_ms(const struct agent *agent)
-{
-    return measure_block_age_ms(&agent->alarm.evidence);
-}
-
-/* --- deadlines that outlive the agent --- */
-
-/* Returns how long ago the excuse began by the file `name`, and writes that if it is missing. If it
- * cannot be written, the deadline holds until the agent ends. */
-static int64_t recall_excuse_age_ms(const struct agent *agent, const char *name)
-{
-    char text[24] = "";
-    size_t size;
-    bool is_missing;
-    struct fault ignored;
-    uint64_t began_ms;
-    int64_t now_ms = agent_now().ms;
-    if (file_load(agent_dir(agent), name, text, sizeof text - 1, &size, &is_missing, &ignored) &&
-        input_whole(text, &began_ms) && began_ms <= (uint64_t)now_ms)
-        return now_ms - (int64_t)began_ms;
-    snprintf(text, sizeof text, "%" PRId64, now_ms);
-    (void)!file_save(agent_dir(agent), name, text, strlen(text), &ignored);
-    return 0;
-}
-
-/* Returns for how long an excuse has lasted, and begins it if it is new. */
-static int64_t continue_excuse(const struct agent *agent, struct excuse_start *start,
-                               const char *name)
-{
-    if (start->since_ms == 0)
-        *start =
-            (struct excuse_start){.since_ms = zclock_mono() - recall_excuse_age_ms(agent, name)};
-    return measure_age_ms(start->since_ms);
-}
-
-static void end_excuse(const struct agent *agent, struct excuse_start *start, const char *name)
-{
-    if (!start->is_removed)
-        file_remove(agent_dir(agent), name);
-    *start = (struct excuse_start){.is_removed = true};
-}
-
-int64_t alarm_measure_turn_ms(struct agent *agent)
-{
-    return continue_excuse(agent, &agent->alarm.turn, TURN_FILE);
-}
-
 /* --- the node's exits --- */
 
 /* Notes the exits that no one has asked for. A driver that cannot see them leaves only the closed
@@ -103,7 +52,9 @@ static void track_exits(struct agent *agent)
     bool has_fallen = runtime_falls(agent->runtime) > exits->falls;
     bool has_closed = runtime_traits(agent->runtime)->runs_commands && agent->follow.ready &&
                       !own->answers && !strstr(own->why, "timed out");
-    bool is_left_alone = agent->node.step == STEP_NONE && agent->alarm.work.task == WORK_NONE &&
+    bool is_kept_up = agent->node.step == STEP_NONE || agent->node.step == STEP_START;
+    bool is_left_alone = is_kept_up && !owner_is_restarting(&agent->owner) &&
+                         agent->alarm.work.task == WORK_NONE &&
                          !guard_has_previous_version(agent) && !agent_is_in_upgrade(agent) &&
                          !guard_signs_elsewhere(agent);
     exits->falls = runtime_falls(agent->runtime);
@@ -262,10 +213,11 @@ static void add_turn_facts(struct agent *agent, struct alarm_facts *facts)
     if (!memory)
         return;
     if (coord_between_turns(memory->state)) {
-        end_excuse(agent, &agent->alarm.turn, TURN_FILE);
+        alarm_end_excuse(agent, &agent->alarm.turn, ALARM_TURN_FILE);
         return;
     }
-    facts->turn_ms = measure_request_ms(agent, alarm_measure_turn_ms(agent));
+    facts->turn_ms = measure_request_ms(
+        agent, alarm_continue_excuse(agent, &agent->alarm.turn, ALARM_TURN_FILE));
     facts->planned_ms = memory->expected_ms + AROUND_BLOCKS * facts->pace_ms;
 }
 
@@ -277,9 +229,9 @@ static int64_t track_state_sync_ms(struct agent *agent)
     if (!sight->answers)
         return ALARM_NEVER;
     if (sight->block.height > 0)
-        end_excuse(agent, &agent->alarm.state_sync, STATE_SYNC_FILE);
+        alarm_end_excuse(agent, &agent->alarm.state_sync, STATE_SYNC_FILE);
     else if (sight->status.catching_up)
-        return continue_excuse(agent, &agent->alarm.state_sync, STATE_SYNC_FILE);
+        return alarm_continue_excuse(agent, &agent->alarm.state_sync, STATE_SYNC_FILE);
     return ALARM_NEVER;
 }
 

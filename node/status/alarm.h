@@ -23,7 +23,12 @@ void alarm_ask_node(struct agent *agent);
 /* Returns whether the evidence is that of being in sync, and not a signature. */
 bool alarm_watches_sentry(const struct agent *agent);
 
+/* Returns how old the latest evidence is, or ALARM_NEVER. */
+int64_t alarm_measure_evidence_ms(const struct agent *agent);
+
 /* --- alarm_file.c --- */
+
+#define ALARM_TURN_FILE "turn-began"
 
 /* Reads the work in progress and the distance to jail, as the previous agent has left them. */
 void alarm_load_file(struct agent *agent);
@@ -31,16 +36,16 @@ void alarm_load_file(struct agent *agent);
 /* Writes both if they have changed. After a failure the next call tries again. */
 void alarm_save_file(struct agent *agent);
 
-/* --- alarm.c --- */
+/* Returns for how long an excuse has lasted, even across restarts of the agent, and begins it if it
+ * is new. The file `name` keeps its start until it is ended. */
+int64_t alarm_continue_excuse(const struct agent *agent, struct excuse_start *start,
+                              const char *name);
+void alarm_end_excuse(const struct agent *agent, struct excuse_start *start, const char *name);
 
-/* Returns for how long the turn in progress has lasted, even across restarts of the agent. */
-int64_t alarm_measure_turn_ms(struct agent *agent);
+/* --- alarm.c --- */
 
 /* Decides whether the alarm rings, and stores that in agent->alarm. Call it each second. */
 void alarm_poll(struct agent *agent);
-
-/* Returns how old the latest evidence is, or ALARM_NEVER. */
-int64_t alarm_measure_evidence_ms(const struct agent *agent);
 
 /* Returns the key `evidence` of the status (JSON.md). */
 json_t *alarm_build_json(const struct agent *agent);

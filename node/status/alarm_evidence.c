@@ -19,6 +19,12 @@ bool alarm_watches_sentry(const struct agent *agent)
 
 /* --- blocks and their age --- */
 
+int64_t alarm_measure_evidence_ms(const struct agent *agent)
+{
+    const struct dated_block *evidence = &agent->alarm.evidence;
+    return evidence->height == 0 ? ALARM_NEVER : zclock_mono() - evidence->made_ms;
+}
+
 /* Dates a block. One that was seen to arrive is new whatever its header says, since clocks differ,
  * and the first block after a halt has a time from before it. */
 static struct dated_block date_block(uint64_t height, struct instant time, bool is_new)

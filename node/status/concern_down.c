@@ -2,7 +2,6 @@
  * again, unless planned work explains it (planned.h). */
 #include <inttypes.h>
 
-#include "node/feed/turns.h"
 #include "node/driver/remedy.h"
 #include "node/home/databases.h"
 #include "node/home/holder.h"
@@ -11,34 +10,14 @@
 #include "node/status/concern.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
+#include "node/status/symptoms.h"
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
 
-/* A node in the set counts as down after this time, so that people hear of it within a minute. */
-#define GONE_MS 15000
 /* In multiples of limits.retry: the same for a node that is out of the set and has just been
  * started, and for one that replays blocks. */
 #define GONE_RETRIES 4
 #define SILENT_RETRIES 120
-#define UNHEARD_BLOCKS 2
-#define AROUND_MS 3000
-#define LEAST_BLOCKS 3 /* the first blocks of a chain, and of a return, lack signatures of many */
-
-/* Returns whether the node should be running now. It need not during an upgrade's halt, nor while a
- * turn or a maintenance has it down, unless that turn has failed to start it again. */
-static bool is_meant_to_run(const struct agent *agent)
-{
-    if (agent->life.suspended || agent->follow.halted)
-        return false;
-    return agent_node_is_wanted(agent) || agent_turn_cannot_start(agent);
-}
-
-bool status_node_answers(const struct agent *agent)
-{
-    const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
-    return agent->follow.blind || !agent->feed ? all && all->count > 0 && all->witnesses[0].answered
-                                               : feed_own(agent->feed)->answers;
-}
 
 const char *status_describe_stillness(const struct agent *agent)
 {
@@ -56,67 +35,6 @@ const char *status_describe_peers(const struct agent *agent, char text[STATUS_PE
         snprintf(text, STATUS_PEERS_MAX, "; it has %" PRId64 " peer%s", peers,
                  peers == 1 ? "" : "s");
     return text;
-}
-
-/* Returns how long the validator's signatures have been missing, or the blocks themselves if
- * none come. Returns 0 if neither is. */
-static int64_t measure_unsigned_ms(const struct agent *agent)
-{
-    const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
-    if (!view || agent_silent_ms(agent, HALTED_MS) > 0)
-        return view ? agent_silent_ms(agent, HALTED_MS) : 0;
-    if (!agent_in_set(agent) || view_live(view, agent->core.self))
-        return 0;
-    struct instant since = {0};
-    if (agent->feed && !agent->follow.blind)
-        since = feed_validator(agent->feed, agent->core.self).silence.time;
-    return since.ms > 0 && since.ms < agent_now().ms ? agent_now().ms - since.ms : GONE_MS;
-}
-
-void status_track_node_downtime(struct agent *agent)
-{
-    /* A node that answers between two crashes and signs nothing does not count as back. */
-    int64_t *gone_ms = &agent->node.gone_ms;
-    const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
-    bool asked = agent->turn.started || (all && all->count > 0);
-    if (!asked || !is_meant_to_run(agent) ||
-        (status_node_answers(agent) && measure_unsigned_ms(agent) == 0))
-        *gone_ms = 0;
-    else if (*gone_ms == 0 && !status_node_answers(agent))
-        *gone_ms = zclock_mono();
-}
-
-int64_t status_measure_unanswered_ms(const struct agent *agent)
-{
-    return agent->node.gone_ms > 0 && !status_node_answers(agent)
-               ? zclock_mono() - agent->node.gone_ms
-               : 0;
-}
-
-int64_t status_measure_start_ms(const struct agent *agent)
-{
-    int64_t started_ms = agent->alarm.node_started_ms;
-    return started_ms != 0 ? zclock_mono() - started_ms : INT64_MAX;
-}
-
-/* At a boot, systemd or Docker starts the node together with the agent. */
-bool status_is_node_starting(const struct agent *agent)
-{
-    const struct agent_alarm *alarm = &agent->alarm;
-    if (!agent->runtime || !is_meant_to_run(agent) || status_node_answers(agent) ||
-        (*agent->node.trouble && !start_is_delayed(agent->guard.answer)) ||
-        guard_is_crashing(agent) || agent_turn_cannot_start(agent) ||
-        owner_repeats_start(&agent->owner))
-        return false;
-    enum runtime_health health = runtime_health(agent->runtime);
-    int64_t started_ms = agent->alarm.node_started_ms;
-    if (started_ms == 0 && health != RUNTIME_UNKNOWN)
-        started_ms = agent->guard.key.opened_ms;
-    bool has_just_opened = !agent->feed && agent->guard.progress.answers; /* and is asked again */
-    bool is_coming = health != RUNTIME_DOWN || start_is_delayed(agent->guard.answer);
-    return started_ms != 0 && zclock_mono() - started_ms < WORK_START_MS && is_coming &&
-           (agent->guard.progress.shown_ms < started_ms || has_just_opened) &&
-           alarm->exits.latest_ms <= started_ms + AROUND_MS && !status_signs_without_rpc(agent);
 }
 
 struct advice advise_on_starting_node(const struct agent *agent)
@@ -140,81 +58,27 @@ static bool can_runtime_see_node(const struct agent *agent)
     return agent->runtime && runtime_sees_node(agent->runtime);
 }
 
-/* Returns whether the validator is in the set, and the agent has just seen a new block. */
-static bool can_see_signatures(const struct agent *agent)
-{
-    return agent->feed && agent_is_ready(agent) && agent_in_set(agent) &&
-           zclock_mono() - agent->follow.block_seen_ms <
-               UNHEARD_BLOCKS * agent_pace_ms(agent) + AROUND_MS;
-}
-
-/* On a chain that idles, even a new block can bring a signature from long before the node fell
- * silent. Its header has the time of those votes. */
-bool status_signs_without_rpc(const struct agent *agent)
-{
-    int64_t vote_age_ms = instant_since(agent_now(), agent->alarm.evidence.time);
-    if (agent_may_idle(agent) && vote_age_ms > status_measure_unanswered_ms(agent))
-        return false;
-    return !status_node_answers(agent) && can_see_signatures(agent) &&
-           status_measure_unanswered_ms(agent) >= GONE_MS && measure_unsigned_ms(agent) == 0;
-}
-
-bool status_has_node_just_signed(const struct agent *agent)
-{
-    if (!can_see_signatures(agent) || settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON) ||
-        (agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN))
-        return false;
-    const struct view *view = agent_view(agent);
-    int64_t started_ms = agent->queries.node_started_ms;
-    int64_t since_ms = started_ms > 0 ? agent_now().ms - (zclock_mono() - started_ms) : 0;
-    struct height h = view_head(view);
-    for (uint32_t i = 0; i < LEAST_BLOCKS && h.n > 1; i++, h.n--) {
-        /* A block carries the signatures for the previous block. */
-        const struct view_pulse *before = view_pulse(view, height_before(h, 1));
-        if (before && before->time.ms >= since_ms && turns_sign(view, agent->core.self, h) == '1')
-            return true;
-    }
-    return false;
-}
-
 /* Returns whether the node has not answered for long enough to count as down. It gets more time
  * if it is seen running and misses no blocks, because it might be replaying. On a chain that idles,
  * a node that hangs misses none either. */
 static bool is_node_down(const struct agent *agent)
 {
     int64_t retries_ms = GONE_RETRIES * agent->turn.policy.retry_ms,
-            missed = measure_unsigned_ms(agent);
+            missed = status_measure_unsigned_ms(agent);
     /* an agent that has just been started does not know, and must not wait to find out */
     bool awaited = !agent->turn.started || (agent_is_ready(agent) && agent_in_set(agent));
     if (status_node_answers(agent) || agent->node.gone_ms == 0)
         return false;
     if (agent_is_follower(agent)) /* no signature shows that it works without its RPC */
         return status_measure_unanswered_ms(agent) >=
-               (coord_between_turns(agent->core.memory.state) ? GONE_MS : retries_ms);
+               (coord_between_turns(agent->core.memory.state) ? SYMPTOM_GONE_MS : retries_ms);
     bool would_misses_show = !agent_may_idle(agent) || agent->alarm.is_loading;
     if (missed == 0 &&
         ((can_runtime_see_node(agent) && would_misses_show) || status_signs_without_rpc(agent)))
         return is_unanswered_for_long(agent);
-    return missed >= GONE_MS || status_measure_unanswered_ms(agent) >=
-                                    (awaited && GONE_MS < retries_ms ? GONE_MS : retries_ms);
-}
-
-bool status_signs_nothing(const struct agent *agent, int64_t least_ms, struct instant *since)
-{
-    /* The node need not be down for that. */
-    const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
-    uint32_t self = agent->core.self, blocks = 0;
-    if (!view || !agent_in_set(agent) || view_live(view, self))
-        return false;
-    struct height entered = agent->core.memory.entered, h = view_head(view);
-    for (; blocks + 2 < VIEW_BLOCKS_KEPT && h.n > entered.n && view_pulse(view, h); h.n--) {
-        if (turns_sign(view, self, h) != '0')
-            break;
-        *since = view_pulse(view, h)->time;
-        blocks++;
-    }
-    return blocks >= LEAST_BLOCKS &&
-           (agent_now().ms - since->ms >= least_ms || blocks + 2 == VIEW_BLOCKS_KEPT);
+    return missed >= SYMPTOM_GONE_MS ||
+           status_measure_unanswered_ms(agent) >=
+               (awaited && SYMPTOM_GONE_MS < retries_ms ? SYMPTOM_GONE_MS : retries_ms);
 }
 
 bool status_is_node_worked_on(const struct agent *agent)
@@ -325,7 +189,7 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct advi
         trouble = agent->node.restart.failure;
     if (!*trouble && guard_is_crashing(agent))
         trouble = agent->guard.cause.last_exit;
-    if (!is_meant_to_run(agent) || planned_explains_absence(agent) ||
+    if (!status_is_meant_to_run(agent) || planned_explains_absence(agent) ||
         ((lasts || !*trouble) && !is_node_down(agent)))
         return false;
     if (*trouble && !agent->node.halted &&

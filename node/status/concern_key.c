@@ -6,11 +6,8 @@
 #include "node/status/concern.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
+#include "node/status/symptoms.h"
 #include "proto/base/shown.h"
-
-/* A spare counts as silent after so long and so many blocks. */
-#define SILENT_MS 60000
-#define SILENT_BLOCKS 3
 
 /* Explains that the key has kept signing while a start waited, on a host where the agent sees no signing state. */
 static struct advice explain_unseen_state(void)
@@ -108,43 +105,6 @@ struct advice status_advise_on_key(const struct agent *agent)
     return status_explain_key(agent, key_judge_release(&sight, false));
 }
 
-int64_t status_measure_spare_silence_ms(const struct agent *agent)
-{
-    const struct key_signature *latest = &agent->guard.key.evidence.signature;
-    if (!guard_signs_elsewhere(agent) || latest->point.height == 0)
-        return INT64_MAX;
-    int64_t age_ms = instant_since(agent_now(), latest->time);
-    return age_ms > 0 ? age_ms : 0;
-}
-
-/* Returns whether blocks lack the spare's signature, or no blocks can show it any more. */
-static bool is_spare_silent(const struct agent *agent)
-{
-    const struct key_sight sight = guard_get_key_sight(agent);
-    const struct agent_alarm *alarm = &agent->alarm;
-    uint64_t signed_at = agent->guard.key.evidence.signature.point.height;
-    if (signed_at == 0 || status_measure_spare_silence_ms(agent) < SILENT_MS)
-        return false;
-    if (sight.quiet >= SILENT_BLOCKS || (alarm->evidence.height > 0 && alarm->is_silent &&
-                                         alarm->latest.height > signed_at + SILENT_BLOCKS))
-        return true;
-    return !sight.sees_new_blocks && !sight.is_unasked && alarm->is_silent &&
-           zclock_mono() - alarm->started_ms >= SILENT_MS && !agent_is_in_upgrade(agent);
-}
-
-static bool is_known_out_of_set(const struct agent *agent)
-{
-    return agent_is_ready(agent) && !agent_in_set(agent);
-}
-
-bool status_does_spare_sign(const struct agent *agent)
-{
-    int64_t silent_ms = status_measure_spare_silence_ms(agent);
-    bool is_watched = agent_is_ready(agent) && !agent->alarm.is_silent; /* as on an idle chain */
-    return silent_ms < INT64_MAX && (silent_ms < SILENT_MS || is_watched) &&
-           !is_spare_silent(agent) && !is_known_out_of_set(agent);
-}
-
 /* Reports that no node signs. That is a case of its own, so that it is notified although the
  * operator knows of the spare. */
 static void report_silent_spare(const struct agent *agent, struct concerns *all)
@@ -187,7 +147,8 @@ void concerns_report_key_elsewhere(const struct agent *agent, struct concerns *a
                       !agent->alarm.is_silent;
     if (status_does_spare_sign(agent))
         all->known |= 1u << MESSAGE_NODE | 1u << MESSAGE_AWAY | 1u << MESSAGE_SIGNING;
-    else if (is_spare_silent(agent) && !is_returning && !is_known_out_of_set(agent) && !signs_here)
+    else if (status_is_spare_silent(agent) && !is_returning && !status_is_known_out_of_set(agent) &&
+             !signs_here)
         report_silent_spare(agent, all);
 }
 

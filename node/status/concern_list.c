@@ -44,21 +44,6 @@ struct concern *concern_raise(struct concerns *all, struct concern *added)
     return added;
 }
 
-bool concern_is_outage(enum message_kind kind, const char *about, enum message_level level)
-{
-    static const struct {
-        enum message_kind kind;
-        const char *about;
-    } cases[] = {{MESSAGE_NODE, "down"}, {MESSAGE_NODE, "turn"},     {MESSAGE_NODE, "key"},
-                 {MESSAGE_NODE, "fork"}, {MESSAGE_NODE, "agent"},    {MESSAGE_AWAY, ""},
-                 {MESSAGE_SIGNING, ""},  {MESSAGE_SIGNING, "spare"}, {MESSAGE_FAILED, ""},
-                 {MESSAGE_HALTED, ""}};
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
-        if (cases[i].kind == kind && message_is_same_case(cases[i].about, about))
-            return level == MESSAGE_CRITICAL;
-    return false;
-}
-
 void concern_mark_known(struct concerns *all, enum message_kind kind, bool known)
 {
     all->known |= (uint32_t)known << kind;

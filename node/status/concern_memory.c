@@ -7,7 +7,7 @@
 
 #include "node/base/file.h"
 #include "node/base/json_value.h"
-#include "node/status/concern.h"
+#include "node/status/concern_memory.h"
 #include "node/status/concern_stopped.h"
 #include "node/status/status.h"
 #include "node/upgrade/agreed.h"
@@ -15,32 +15,8 @@
 #define NAME "concerns"
 #define VERSION 1
 #define SIZE_MAX_BYTES ((size_t)1 << 16)
-#define PAST_MS 900000  /* how long an ended concern is still shown */
-#define RETURN_MS 60000 /* a validator that can sign again does so in that time */
-#define BLINK_MS 10000  /* a shorter concern is not kept as past */
-#define GIST_MAX 120
-
-struct known_concern {
-    enum message_kind kind;
-    enum message_level level;
-    bool is_earlier; /* it is from before the agent's start, and this one has not seen it */
-    bool is_listed;  /* it was in the latest list, and is not only kept for lack of news */
-    bool once;
-    bool cancelled; /* the upgrade that it was about */
-    int64_t since_ms;
-    int64_t listed_ms;  /* since when it is in the list */
-    int64_t returns_ms; /* since when it is fixed, 0: it is not */
-    int64_t due_ms;     /* of the upgrade that it is about, 0: none is known */
-    int64_t ended_ms;   /* 0 while it is active */
-    char about[MESSAGE_ABOUT_MAX];
-    char gist[GIST_MAX];
-};
-
-struct concern_memory {
-    struct known_concern now[CONCERNS_MAX]; /* the listed ones first */
-    uint32_t count;
-    struct known_concern past[CONCERNS_PAST]; /* the latest first */
-};
+#define PAST_MS 900000 /* how long an ended concern is still shown */
+#define BLINK_MS 10000 /* a shorter concern is not kept as past */
 
 static bool is_same_concern(const struct known_concern *known, const struct concern *concern)
 {
@@ -56,19 +32,6 @@ static const struct known_concern *find_remembered_concern(const struct concern_
     return NULL;
 }
 
-const char *concern_find_recent(const struct agent *agent, enum message_kind kind)
-{
-    const struct concern_memory *memory = agent->concerns;
-    for (uint32_t i = 0; memory && i < memory->count; i++) {
-        const struct known_concern *known = &memory->now[i];
-        if (known->kind == kind && known->level > MESSAGE_INFO &&
-            strcmp(known->about, "exits") != 0 &&
-            (known->returns_ms == 0 || agent_now().ms - known->returns_ms < RETURN_MS))
-            return known->about;
-    }
-    return NULL;
-}
-
 void concern_restore_start_time(const struct agent *agent, struct concern *concern)
 {
     const struct known_concern *known = find_remembered_concern(agent->concerns, concern);
@@ -79,55 +42,9 @@ void concern_restore_start_time(const struct agent *agent, struct concern *conce
     concern->listed_ms = known ? agent_now().ms - known->listed_ms : 0;
 }
 
-static const struct known_concern *find_listed_outage(const struct concern_memory *memory)
-{
-    for (uint32_t i = 0; memory && i < memory->count; i++) {
-        const struct known_concern *known = &memory->now[i];
-        if (known->is_listed && concern_is_outage(known->kind, known->about, known->level))
-            return known;
-    }
-    return NULL;
-}
-
-bool concerns_have_outage(const struct agent *agent)
-{
-    return find_listed_outage(agent->concerns) != NULL;
-}
-
-/* Returns the outage in which signatures were missing, as long as the blocks still lack them. */
-static const struct known_concern *find_unsigned_outage(const struct agent *agent)
-{
-    const struct concern_memory *memory = agent->concerns;
-    if (!agent_is_ready(agent) || !agent_in_set(agent) ||
-        view_live(agent_view(agent), agent->core.self))
-        return NULL;
-    for (uint32_t i = 0; memory && i < memory->count; i++)
-        if (memory->now[i].kind == MESSAGE_SIGNING && memory->now[i].level == MESSAGE_CRITICAL)
-            return &memory->now[i];
-    return NULL;
-}
-
-bool concerns_await_signature(const struct agent *agent)
-{
-    return find_unsigned_outage(agent) != NULL;
-}
-
-/* Returns an outage whose end nothing has shown, or NULL. Outside of a repair, one of the previous
- * agent is left to concerns_add_from_before_restart(). */
-static const struct known_concern *find_standing_outage(const struct agent *agent,
-                                                        const struct concerns *all)
-{
-    const struct known_concern *known = find_listed_outage(agent->concerns);
-    bool is_back = agent->core.memory.state >= COORD_UNPAUSING && status_node_answers(agent) &&
-                   !agent->alarm.is_silent;
-    if (!known || (all->known >> known->kind & 1) || is_back)
-        return find_unsigned_outage(agent);
-    return known->is_earlier && !agent->alarm.work.is_repair ? NULL : known;
-}
-
 void concerns_add_standing_outage(const struct agent *agent, struct concerns *all)
 {
-    const struct known_concern *known = find_standing_outage(agent, all);
+    const struct known_concern *known = concerns_find_standing_outage(agent, all);
     if (!known)
         return;
     const struct advice next =

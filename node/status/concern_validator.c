@@ -397,23 +397,6 @@ static enum message_level rate_absence_from_set(const struct agent *agent)
     return out_ms > 0 && out_ms < OUTRANKED_NEWS_MS ? MESSAGE_WARNING : MESSAGE_INFO;
 }
 
-/* Names the case of a validator that is out of the set. Each penalty is one of its own, so that the
- * alert about the outage before it does not cover it. */
-static const char *name_penalty(const struct agent *agent)
-{
-    const struct chain_patience *patience = &agent_facts(agent)->patience;
-    if (patience->own.for_good)
-        return "tombstoned";
-    if (patience->who.jailed || agent->core.own.status == COORD_JAILED)
-        return "jailed";
-    if (agent->core.own.status == COORD_INACTIVE)
-        return "inactive";
-    if (agent->core.own.by_trustees)
-        return "disabled";
-    const char *standing = concern_find_recent(agent, MESSAGE_AWAY); /* as just after an unjail */
-    return standing ? standing : "";
-}
-
 /* Reports a validator that is out of the set and cannot pay for its return, or is kept out by the
  * chain (jailed, inactive, too little stake), or is out without a turn. It also checks the progress
  * of a turn, unless the chain keeps the validator out. */
@@ -434,7 +417,7 @@ static void check_set_membership(const struct agent *agent, struct concerns *all
     if (outside) {
         concern_set_remedy(agent,
                            concern_add(all, MESSAGE_AWAY, rate_absence_from_set(agent),
-                                       name_penalty(agent), 0, "%s", agent->log.waiting_for),
+                                       status_name_penalty(agent), 0, "%s", agent->log.waiting_for),
                            advise_outside_set(agent).remedy);
         return;
     }
@@ -460,7 +443,7 @@ static void check_set_membership(const struct agent *agent, struct concerns *all
     why = explain_out_of_set(agent);
     concern_set_remedy(agent,
                        concern_add(all, MESSAGE_AWAY, rate_absence_from_set(agent),
-                                   name_penalty(agent), get_out_since_ms(agent),
+                                   status_name_penalty(agent), get_out_since_ms(agent),
                                    "it is not in the set: %s", why.text),
                        why.remedy);
 }
@@ -586,18 +569,21 @@ static bool has_critical_concern(const struct concerns *all)
  * or a maintenance. */
 static void check_jail_distance(const struct agent *agent, struct concerns *all)
 {
-    int64_t limit_ms = status_find_jail_distance(agent).limit_ms;
+    const struct jail_distance jail = status_find_jail_distance(agent);
     char left[INPUT_DURATION_MAX];
-    if (limit_ms == 0 || !settings_watches_only(agent->settings) || status_does_spare_sign(agent) ||
-        has_critical_concern(all) || guard_judge_chain(agent) == VERDICT_CHAIN_HALTED)
+    if (jail.limit_ms == 0 || !settings_watches_only(agent->settings) ||
+        status_does_spare_sign(agent) || has_critical_concern(all) ||
+        guard_judge_chain(agent) == VERDICT_CHAIN_HALTED)
         return;
     /* The view lacks the missed blocks if the absent node is its only source. */
     bool is_stopped = ((agent_is_away(agent) && !status_node_answers(agent)) ||
                        agent->core.memory.state == COORD_SYNCING) &&
                       !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
     int64_t jail_ms = status_get_time_to_jail_ms(agent);
+    if (!is_stopped && jail.left_ms > jail_ms) /* a node that runs shows the blocks that count */
+        jail_ms = jail.left_ms;
     bool misses = agent_is_ready(agent) && count_missed_blocks(agent, HEIGHT_NONE).lately > 0;
-    if ((!is_stopped && !misses) || jail_ms > limit_ms / NEAR_JAIL)
+    if ((!is_stopped && !misses) || jail_ms > jail.limit_ms / NEAR_JAIL)
         return;
     const struct advice next =
         agent_is_in_maintenance(agent)

@@ -5,6 +5,7 @@
 #include "node/feed/turns.h"
 #include "node/guard/guard.h"
 #include "node/state/role.h"
+#include "node/status/concern.h"
 #include "node/status/status.h"
 
 #define BLOCKS_MAX INT32_MAX /* a longer limit is as good as none */
@@ -65,6 +66,21 @@ int64_t status_get_time_to_jail_ms(const struct agent *agent)
         return is_without_limit(count_forgiven_blocks(agent)) ? INT64_MAX : -1;
     int64_t left_ms = jail.left_ms - (zclock_mono() - jail.counted_ms);
     return left_ms > 0 ? left_ms : 0;
+}
+
+const char *status_name_penalty(const struct agent *agent)
+{
+    const struct chain_patience *patience = &agent_facts(agent)->patience;
+    if (patience->own.for_good)
+        return "tombstoned";
+    if (patience->who.jailed || agent->core.own.status == COORD_JAILED)
+        return "jailed";
+    if (agent->core.own.status == COORD_INACTIVE)
+        return "inactive";
+    if (agent->core.own.by_trustees)
+        return "disabled";
+    const char *standing = concern_find_recent(agent, MESSAGE_AWAY); /* as just after an unjail */
+    return standing ? standing : "";
 }
 
 /* Returns the name of the chain's command-line program, for advice. */

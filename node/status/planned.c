@@ -132,7 +132,9 @@ static void resume_work(struct agent *agent, const struct coord_memory *memory)
     if (work->task <= WORK_LEAVING && facts.task > work->task)
         *work = (struct work){.task = facts.task,
                               .is_repair = work->is_repair || facts.has_outage,
-                              .began_ms = facts.now_ms - alarm_measure_turn_ms(agent),
+                              .began_ms =
+                                  facts.now_ms -
+                                  alarm_continue_excuse(agent, &agent->alarm.turn, ALARM_TURN_FILE),
                               .expected_ms = facts.expected_ms};
 }
 

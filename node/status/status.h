@@ -126,8 +126,7 @@ void status_track_node_downtime(struct agent *agent);
 /* Returns whether the node's RPC has answered the latest request. */
 bool status_node_answers(const struct agent *agent);
 /* Returns whether the validator is in the set and all blocks of at least `least_ms` lack its
- * signature. `since` receives the first such block's time, as far as the view remembers
- * (concern_down.c). */
+ * signature. `since` receives the first such block's time, as far as the view remembers. */
 bool status_signs_nothing(const struct agent *agent, int64_t least_ms, struct instant *since);
 /* Advises about an upgrade that lacks this validator's YES vote. Returns false if there is none. */
 MUST_CHECK bool advise_vote(const struct agent *agent, struct advice *advice);
@@ -174,6 +173,10 @@ struct jail_distance status_find_jail_distance(const struct agent *agent);
  * INT64_MAX for never, and -1 if no agent on this host has seen the limit and the pace. */
 int64_t status_get_time_to_jail_ms(const struct agent *agent);
 
+/* Names the case of a validator that is out of the set. Each penalty is one of its own, so that the
+ * alert about the outage before it does not cover it. */
+const char *status_name_penalty(const struct agent *agent);
+
 /* Returns the advice for a jailed validator: the unjail command, which needs the operator's key and
  * so is never run by the agent, or that a double signature has removed it for good. */
 struct advice advise_unjail(const struct agent *agent);
@@ -196,7 +199,7 @@ bool status_is_maintenance_inherited(const struct agent *agent);
 /* Returns when the turn or maintenance in progress began, by this host's clock. */
 struct instant status_get_turn_start(const struct agent *agent);
 
-/* --- concern_key.c --- */
+/* --- a different host that signs with the key --- */
 
 /* Returns how old the latest signature of a different host is, or INT64_MAX if the key is not
  * known to sign elsewhere. */

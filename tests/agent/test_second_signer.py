@@ -63,9 +63,9 @@ class Case(unittest.TestCase):
         self.world.signal(0, signal.SIGKILL)
         self.world.until(lambda: not self.net.pid(0), "the node is gone")
 
-    def await_alarm(self, words="elsewhere"):
+    def await_alarm(self, words="elsewhere", level="critical"):
         def find(status):
-            return next((one for one in status["concerns"] if words in one["text"] and one["level"] == "critical"), None)
+            return next((one for one in status["concerns"] if words in one["text"] and one["level"] == level), None)
         return find(self.agent.until(find, f"the alarm says: {words}"))
 
     def does_node_answer(self):
@@ -75,9 +75,9 @@ class Case(unittest.TestCase):
         self.net.next_blocks(6, 1)
         self.assertEqual((self.count_starts(), self.does_node_answer()), (starts, False), self.agent.tail())
 
-    def release(self):
+    def release(self, level="critical"):
         self.spare.stop()
-        self.assertEqual(self.await_alarm("is silent now")["remedy_words"][:2], ["stagger", "unpause"])
+        self.assertEqual(self.await_alarm("is silent now", level)["remedy_words"][:2], ["stagger", "unpause"])
         status, said = self.agent.command("unpause")
         self.assertEqual(status, 0, said)
         self.await_signing()
@@ -88,12 +88,12 @@ class Maintenance(Case):
     def test_no_command_starts_it_next_to_the_spare(self):
         self.pause()
         self.spare.start()
-        self.await_alarm("its key signs elsewhere")
+        self.await_alarm("its key signs elsewhere", "info")
         self.assertNotIn("stagger unpause", self.agent.command("status")[1])
         for words in (("unpause",), ("unpause", "--force"), ("reboot", "--end-maintenance"), ("reboot", "--now")):
             self.assertEqual(self.agent.command(*words)[0], REFUSED, words)
         self.assert_stays_down(1)
-        self.release()
+        self.release("info")
 
     def test_a_final_signing_state_is_no_evidence(self):
         self.agent.kill()
@@ -398,21 +398,21 @@ class Commands(SupervisedCase):
     def test_a_node_that_someone_else_starts_is_stopped(self):
         self.pause()
         self.spare.start()
-        self.await_alarm()
+        self.await_alarm(level="info")
         self.spare.stop()
         self.net.node("start", 0)
         self.agent.says("is stopped at once")
         self.agent.asked(lambda: not self.net.pid(0), "the node is stopped")
-        self.release()
+        self.release("info")
 
     def test_without_a_home_after_a_restart_of_the_agent(self):
         self.world.change(process__home=None, process__backups=None)
         self.pause()
         self.world.change()
         self.spare.start()
-        self.await_alarm()
+        self.await_alarm(level="info")
         self.assertEqual(self.agent.command("unpause")[0], REFUSED)
-        self.release()
+        self.release("info")
 
     def test_a_failing_health_check_is_no_proof_that_the_node_is_down(self):
         broken = self.net.home / "broken"

@@ -10,6 +10,7 @@
 #include "node/base/file.h"
 #include "node/guard/guard.h"
 #include "node/runtime/internal.h"
+#include "node/status/alarm.h"
 #include "node/status/concern.h"
 #include "node/status/status.h"
 #include "tests/node/desk_world.h"
@@ -25,6 +26,7 @@ static void set_missed(uint64_t missed)
 {
     facts->patience.own.missed = missed;
     facts->self_at.read_ms = zclock_mono();
+    facts->self_at.height = (int64_t)view_head(agent_view(desk_agent)).n;
 }
 
 /* The endpoint is never asked: the tests write what the chain has told. */
@@ -74,6 +76,8 @@ static struct concern find_concern(enum message_kind kind)
 {
     struct concerns *all = calloc(1, sizeof *all);
     struct concern found = {.text = ""};
+    alarm_take_block(desk_agent, agent_view(desk_agent), true);
+    desk_agent->alarm.pace_ms = agent_block_ms(desk_agent);
     concerns_check_validator(desk_agent, all);
     for (uint32_t i = 0; i < all->count; i++)
         if (all->list[i].kind == kind)

@@ -46,8 +46,8 @@ class SpareHost(test_patches.PatchHost):
     def count_starts(self) -> int:
         return len(set(re.findall(r"simd runs \(pid (\d+)\)", (self.dir / "agent.log").read_text(errors="replace"))))
 
-    def find_alarm(self) -> dict[str, Any] | None:
-        return next((one for one in self.ask_status()["concerns"] if "elsewhere" in one["text"] and one["level"] == "critical"), None)
+    def find_alarm(self, level: str = "critical") -> dict[str, Any] | None:
+        return next((one for one in self.ask_status()["concerns"] if "elsewhere" in one["text"] and one["level"] == level), None)
 
 
 class SpareNet(test_patches.PatchNet):
@@ -110,17 +110,17 @@ class SpareCase(test_trial.Judged):
     def pause(self) -> None:
         self.assertEqual(self.host.command("pause", "--force", "--reason", "a new disk", "--wait")[0], 0)
 
-    def expect_down(self, seconds: float = 0) -> None:
-        """Checks that the node stays down for some blocks and this time, with a critical alarm."""
-        poll(self.host.find_alarm, "the alarm", PATIENCE_S, 0.3)
+    def expect_down(self, seconds: float = 0, level: str = "critical") -> None:
+        """Checks that the node stays down for some blocks and this time, at this level."""
+        poll(lambda: self.host.find_alarm(level), "the alarm", PATIENCE_S, 0.3)
         starts, until, end = self.host.count_starts(), self.height() + WATCHED_BLOCKS, time.monotonic() + seconds
         poll(lambda: self.host.node_pid() or (self.height() >= until and time.monotonic() >= end), "blocks pass", PATIENCE_S, 0.1)
         self.assertEqual((self.host.node_pid(), self.host.count_starts()), (0, starts))
-        self.assertEqual(self.host.command("status", "--check")[0], 2)
+        self.assertEqual(self.host.command("status", "--check")[0], 0 if level == "info" else 2)
 
-    def return_with_one_command(self) -> None:
+    def return_with_one_command(self, level: str = "critical") -> None:
         self.stop_spare()
-        alarm = poll(lambda: (found := self.host.find_alarm()) and "remedy" in found and found, "a command is shown", 60, 0.3)
+        alarm = poll(lambda: (found := self.host.find_alarm(level)) and "remedy" in found and found, "a command is shown", 60, 0.3)
         self.assertEqual(alarm["remedy_words"][-1], "unpause")
         self.assertEqual(self.host.command("unpause")[0], 0)
         self.first = self.height()
@@ -155,10 +155,10 @@ class Spare(SpareCase):
     def test_unpause_and_a_spare_that_is_away(self) -> None:
         self.pause()
         self.start_spare()
-        self.expect_down()
+        self.expect_down(level="info")
         for words in (("unpause",), ("unpause", "--force"), ("reboot", "--end-maintenance")):
             self.assertEqual(self.host.command(*words)[0], 2)
-        self.return_with_one_command()
+        self.return_with_one_command("info")
 
     def test_a_crash(self) -> None:
         """The node hangs, the spare takes over, and then the node exits."""

@@ -19,6 +19,7 @@ from tests.runbook import (  # noqa: F401 (they fill SCENES)
     scenes_care,
     scenes_follower,
     scenes_network,
+    scenes_outage,
     scenes_stopped,
     scenes_upgrade,
     scenes_validator,

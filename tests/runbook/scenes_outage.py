@@ -18,6 +18,7 @@ def delay_starts(world: World, line: str) -> None:
 def first_start(world: World) -> None:
     """The agent starts its node for the first time, and has no other source of blocks."""
     world.devnet()
+    world.never = "stagger reboot"
     settings = world.in_its_hands()
     delay_starts(world, "sleep 20")
     world.agent(0, {**settings, "chain.others": None}).start()
@@ -31,7 +32,7 @@ def paused_in_an_outage(world: World) -> None:
     agent = world.ready(0, world.in_its_hands())
     world.signal(0, signal.SIGSTOP)
     world.wait_for("neither answers nor signs", 90)
-    agent.command("pause", "--force", "--reason", "a look", "--wait")
+    agent.command("pause", "--reason", "a look", "--wait")
 
 
 @scene("report_node_in_repair", "was not working when the work on it began")

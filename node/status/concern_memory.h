@@ -1,0 +1,36 @@
+/* The remembered concerns, which concern_memory.c keeps and concern_standing.c reads. */
+#ifndef STAGGER_NODE_STATUS_CONCERN_MEMORY_H
+#define STAGGER_NODE_STATUS_CONCERN_MEMORY_H
+
+#include "node/status/concern.h"
+
+#define GIST_MAX 120
+
+struct known_concern {
+    enum message_kind kind;
+    enum message_level level;
+    bool is_earlier; /* it is from before the agent's start, and this one has not seen it */
+    bool is_listed;  /* it was in the latest list, and is not only kept for lack of news */
+    bool once;
+    bool cancelled; /* the upgrade that it was about */
+    int64_t since_ms;
+    int64_t listed_ms;  /* since when it is in the list */
+    int64_t returns_ms; /* since when it is fixed, 0: it is not */
+    int64_t due_ms;     /* of the upgrade that it is about, 0: none is known */
+    int64_t ended_ms;   /* 0 while it is active */
+    char about[MESSAGE_ABOUT_MAX];
+    char gist[GIST_MAX];
+};
+
+struct concern_memory {
+    struct known_concern now[CONCERNS_MAX]; /* the listed ones first */
+    uint32_t count;
+    struct known_concern past[CONCERNS_PAST]; /* the latest first */
+};
+
+/* Returns an outage whose end nothing has shown, or NULL. Outside of a repair, one of the previous
+ * agent is left to concerns_add_from_before_restart(). */
+const struct known_concern *concerns_find_standing_outage(const struct agent *agent,
+                                                          const struct concerns *all);
+
+#endif

@@ -1,0 +1,78 @@
+/* Says which of the remembered concerns still stand, and whether one of them is an outage. */
+#include <string.h>
+
+#include "node/status/concern_memory.h"
+#include "node/status/status.h"
+
+#define RETURN_MS 60000 /* a validator that can sign again does so in that time */
+
+bool concern_is_outage(enum message_kind kind, const char *about, enum message_level level)
+{
+    static const struct {
+        enum message_kind kind;
+        const char *about;
+    } cases[] = {{MESSAGE_NODE, "down"}, {MESSAGE_NODE, "turn"},     {MESSAGE_NODE, "key"},
+                 {MESSAGE_NODE, "fork"}, {MESSAGE_NODE, "agent"},    {MESSAGE_AWAY, ""},
+                 {MESSAGE_SIGNING, ""},  {MESSAGE_SIGNING, "spare"}, {MESSAGE_FAILED, ""},
+                 {MESSAGE_HALTED, ""}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        if (cases[i].kind == kind && message_is_same_case(cases[i].about, about))
+            return level == MESSAGE_CRITICAL;
+    return false;
+}
+
+const char *concern_find_recent(const struct agent *agent, enum message_kind kind)
+{
+    const struct concern_memory *memory = agent->concerns;
+    for (uint32_t i = 0; memory && i < memory->count; i++) {
+        const struct known_concern *known = &memory->now[i];
+        if (known->kind == kind && strcmp(known->about, "exits") != 0 &&
+            (known->returns_ms == 0 || agent_now().ms - known->returns_ms < RETURN_MS))
+            return known->about;
+    }
+    return NULL;
+}
+
+static const struct known_concern *find_listed_outage(const struct concern_memory *memory)
+{
+    for (uint32_t i = 0; memory && i < memory->count; i++) {
+        const struct known_concern *known = &memory->now[i];
+        if (known->is_listed && concern_is_outage(known->kind, known->about, known->level))
+            return known;
+    }
+    return NULL;
+}
+
+bool concerns_have_outage(const struct agent *agent)
+{
+    return find_listed_outage(agent->concerns) != NULL;
+}
+
+/* Returns the outage in which signatures were missing, as long as the blocks still lack them. */
+static const struct known_concern *find_unsigned_outage(const struct agent *agent)
+{
+    const struct concern_memory *memory = agent->concerns;
+    if (!agent_is_ready(agent) || !agent_in_set(agent) ||
+        view_live(agent_view(agent), agent->core.self))
+        return NULL;
+    for (uint32_t i = 0; memory && i < memory->count; i++)
+        if (memory->now[i].kind == MESSAGE_SIGNING && memory->now[i].level == MESSAGE_CRITICAL)
+            return &memory->now[i];
+    return NULL;
+}
+
+bool concerns_await_signature(const struct agent *agent)
+{
+    return find_unsigned_outage(agent) != NULL;
+}
+
+const struct known_concern *concerns_find_standing_outage(const struct agent *agent,
+                                                          const struct concerns *all)
+{
+    const struct known_concern *known = find_listed_outage(agent->concerns);
+    bool is_back = agent->core.memory.state >= COORD_UNPAUSING && status_node_answers(agent) &&
+                   !agent->alarm.is_silent;
+    if (!known || (all->known >> known->kind & 1) || is_back)
+        return find_unsigned_outage(agent);
+    return known->is_earlier && !agent->alarm.work.is_repair ? NULL : known;
+}
