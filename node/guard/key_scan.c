@@ -441,10 +441,20 @@ static void ask_member_status(struct source *source)
 
 /* --- rounds --- */
 
+/* Returns whether a round would only get the shared commit that the previous one has just got. That
+ * can be older than the interval, so such rounds would follow each other without a pause. */
+static bool would_repeat_shared_head(const struct source *source)
+{
+    int64_t began_ms = source->seen.asked_ms + source->head_age_ms;
+    return source->head_age_ms > 0 && describe_needs(source).head_age_ms > 0 &&
+           zclock_mono() - began_ms < SAME_HEIGHT_MS;
+}
+
 static void begin_round_if_due(struct source *source, int64_t interval_ms)
 {
     int64_t asked_ms = source->seen.asked_ms;
-    if (source->called || (asked_ms != 0 && zclock_mono() - asked_ms < interval_ms))
+    if (source->called || (asked_ms != 0 && zclock_mono() - asked_ms < interval_ms) ||
+        would_repeat_shared_head(source))
         return;
     source->seen.asked_ms = zclock_mono();
     source->was_own_silent = false;
