@@ -165,6 +165,7 @@ class TroubledHost(Host):
             while True:
                 self.disks.limit_room(AGENT_DIR, 0)
                 await asyncio.sleep(1)
+        (AGENT_DIR / "logs").write_bytes(bytes(16 << 20))  # so that one free page is no room
         self.processes.start_task(keep_filling())
 
 
