@@ -178,12 +178,15 @@ void precheck_poll(struct agent *agent)
     int64_t age_ms = zclock_mono() - findings->checked_ms;
     int64_t again_ms = has_finding ? FINDING_AGAIN_MS : FRESH_MS;
     if (has_turn ? age_ms >= again_ms : age_ms >= UPGRADE_AGAIN_MS && is_upgrade_ahead(agent)) {
-        /* Only a full check can show that a finding is over. */
-        bool is_full = has_finding || findings->all_checked_ms == 0 ||
+        bool had_host_finding = *findings->of_host != '\0';
+        bool is_full = findings->all_checked_ms == 0 ||
                        zclock_mono() - findings->all_checked_ms >= ALL_AGAIN_MS;
-        if (keeps_binary && !*findings->of_host)
-            check_binary(agent, is_full);
+        if (keeps_binary && !had_host_finding)
+            check_binary(agent, is_full || has_finding);
         check_host(agent, is_full);
+        /* A quick check can confirm a finding, but only a full one can show that it is over. */
+        if (had_host_finding && !is_full && !*findings->of_host)
+            check_host(agent, true);
     }
     findings->holds_turn =
         has_turn && !findings->can_be_repaired && *choose_finding(findings, keeps_binary);
