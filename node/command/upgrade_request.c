@@ -305,7 +305,7 @@ static void print_status_body(FILE *out, const json_t *status)
     else if (json_is_object(upgrade)) {
         print_line(out, "%s", in_text(upgrade, "text"));
         print_labeled_line(out, "transfers", "%s", in_text(upgrade, "transactions"));
-        print_labeled_line(out, "genesis", "%s", in_text(upgrade, "genesis"));
+        print_labeled_line(out, "genesis", "%s", in_text(upgrade, "genesis_sha256"));
         print_height_readiness(out, json_object_get(upgrade, "readiness"));
         print_differing_binaries(out, upgrade);
     } else if (json_is_object(json_object_get(status, "outlook")))

@@ -541,9 +541,9 @@ static json_t *build_attempt_json(const struct halt *halt)
                      m->seen.n > 0 ? json_number(m->seen.n) : json_null(), "proof",
                      m->begun ? json_number(attempt.first.n + halt->policy.trial) : json_null(),
                      "power", build_power_json(halt), "missing", list_awaited_voters(halt),
-                     "genesis", named ? json_hex(file, HASH_SIZE) : json_null(), "agreed_genesis",
-                     named ? json_hex(m->genesis, HASH_SIZE) : json_null(), "transactions",
-                     json_some(transactions));
+                     "genesis", named ? json_hex(m->genesis, HASH_SIZE) : json_null(),
+                     "genesis_sha256", named ? json_hex(file, HASH_SIZE) : json_null(),
+                     "transactions", json_some(transactions));
 }
 
 /* Returns the JSON keys about the preparation: what is missing, the binaries, the rehearsal and the

@@ -189,8 +189,9 @@ class Fixed(Rescue):
         second.start()
         self.wait_on("alone-2", 3)
         now = first.status()["upgrade"]
-        self.assertEqual((now["agreed_genesis"], now["attempt"]), (before["genesis"], 0))
+        self.assertEqual((now["genesis"], now["attempt"]), (before["genesis"], 0))
         digest = hashlib.sha256(self.read_genesis(first).encode()).hexdigest().upper()
+        self.assertEqual(now["genesis_sha256"], digest)
         self.assertIn(digest, first.command("upgrade", "status")[1])
         self.assertNotEqual(now["sha256"], before["sha256"])
         self.assertEqual(self.read_genesis(late), agreed)
