@@ -144,7 +144,8 @@ class Texts(unittest.TestCase):
             for line in re.findall(r"`([^`]*\bstagger [^`]+)`", text):
                 if " X" in line.split("stagger", 1)[1][:2]:  # the command itself is filled in
                     continue
-                for words in find_stagger_calls(line):
+                # Chains have their own verbs for one transaction, with the same options.
+                for words in find_stagger_calls(line.replace("tx X ", "tx unpause ")):
                     seen += 1
                     with self.subTest(file=path, line=line):
                         self.assertIsNone(find_unknown_argument(words))
