@@ -133,7 +133,8 @@ static void add_attempt_power(const struct halt *halt, const struct roll_record 
 
 struct halt_power halt_sum_power(const struct halt *halt)
 {
-    /* A validator counts as ready if it could continue now, or has continued. */
+    /* A validator counts as ready if it could continue now, or has continued. An agent that
+     * cannot report its confirmation is taken at its word. */
     const struct roll *roll = &halt->voters.roll;
     struct halt_power count = {.total = 0};
     for (uint32_t i = 0; i < roll->count; i++) {
@@ -146,7 +147,8 @@ struct halt_power halt_sum_power(const struct halt *halt)
         count.total += power;
         count.heard += record.word != ROLL_SILENT ? power : 0;
         count.prepared += record.word >= ROLL_READY ? power : 0;
-        count.ready += record.word >= ROLL_READY && part == OUTLOOK_READY ? power : 0;
+        if (record.word >= ROLL_READY && (part == OUTLOOK_READY || part == OUTLOOK_UNTOLD))
+            count.ready += power;
         add_attempt_power(halt, &record, power, &count);
     }
     count.needed = 2 * count.total / 3 + 1;
@@ -190,8 +192,10 @@ static json_t *build_voter_json(const struct halt *halt, uint32_t who)
 static bool is_voter_awaited(const struct halt *halt, uint32_t who, const struct ladder_wait *wait)
 {
     const struct roll_record record = get_voter_record(halt, who);
-    if (is_before_halt(halt))
-        return halt_classify_voter(halt, who) < OUTLOOK_READY;
+    if (is_before_halt(halt)) {
+        enum outlook_part part = halt_classify_voter(halt, who);
+        return part < OUTLOOK_READY && part != OUTLOOK_UNTOLD;
+    }
     if (halt_is_planned(halt))
         return record.word < ROLL_READY;
     if (who == halt->voters.self)
