@@ -1,6 +1,7 @@
 /* Decides when a patch's backup begins, and when the room of backups is measured (backups.h). */
 #include "node/agent/backups.h"
 
+#include "node/guard/guard.h"
 #include "node/home/free_space.h"
 #include "node/runtime/early_backup.h"
 
@@ -29,16 +30,28 @@ static void prepare_patch(const struct agent *agent)
         runtime_drop_patch_backup(agent->runtime);
 }
 
+/* Returns whether a change in progress or a queued rollback can need a backup or an old version.
+ * The disk's warning must not advise removing any then. */
+static bool are_copies_needed(const struct agent *agent)
+{
+    const struct life *life = &agent->owner.life;
+    return life->stage != LIFE_PROVEN || might_roll_back(life, &agent->owner.requests) ||
+           guard_is_way_back_queued(agent) || agent_is_in_upgrade(agent);
+}
+
 static void on_weighed(void *owner, bool ok, const char *text)
 {
-    struct held_room *room = owner;
+    struct agent *agent = owner;
+    struct held_room *room = &agent->node.held_room;
     room->looked_ms += WEIGH_FACTOR * (zclock_mono() - room->looked_ms);
-    text_fit(room->text, sizeof room->text, "%s", ok ? text : "");
+    text_fit(room->text, sizeof room->text, "%s", ok && !are_copies_needed(agent) ? text : "");
 }
 
 /* It begins a little before the warning does, so that the first notification has the figures. */
-static void weigh_backups(struct held_room *room, zloop_t *loop, const struct settings *settings)
+static void weigh_backups(struct agent *agent)
 {
+    struct held_room *room = &agent->node.held_room;
+    const struct settings *settings = agent->settings;
     struct free_space space;
     bool has_node;
     if (room->run || zclock_mono() - room->looked_ms < WEIGH_MS)
@@ -50,9 +63,9 @@ static void weigh_backups(struct held_room *room, zloop_t *loop, const struct se
         *room->text = '\0';
     if (!is_filling)
         return;
-    const struct backup_run_config config = {.loop = loop,
+    const struct backup_run_config config = {.loop = agent->loop,
                                              .settings = settings,
-                                             .owner = room,
+                                             .owner = agent,
                                              .done = on_weighed,
                                              .disk = space.device};
     room->disk = space.device;
@@ -63,5 +76,8 @@ void agent_poll_backups(struct agent *agent)
 {
     if (agent->runtime)
         prepare_patch(agent);
-    weigh_backups(&agent->node.held_room, agent->loop, agent->settings);
+    if (are_copies_needed(agent))
+        *agent->node.held_room.text = '\0';
+    else
+        weigh_backups(agent);
 }

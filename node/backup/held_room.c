@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "node/backup/folder.h"
+#include "node/backup/swap.h"
 #include "node/backup/tree_compare.h"
 #include "node/base/disk.h"
 #include "node/base/shell.h"
@@ -116,6 +117,8 @@ static void describe_versions(const char *home, dev_t disk, char *text, size_t s
 void held_room_describe(const struct backup *backup, dev_t disk, char *text, size_t size)
 {
     *text = '\0';
+    if (swap_has_record(backup->tree.home))
+        return; /* an unfinished restore can need any of them */
     if (*backup->data)
         describe_backups(backup, disk, text, size);
     describe_versions(backup->tree.home, disk, text + strlen(text), size - strlen(text));
