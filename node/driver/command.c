@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/base/disk.h"
 #include "node/base/identity.h"
 #include "node/base/packages.h"
 #include "node/base/wake.h"
@@ -11,6 +12,7 @@
 #include "node/home/places.h"
 #include "node/runtime/node_progress.h"
 #include "proto/base/input.h"
+#include "proto/base/shown.h"
 #include "node/home/databases.h"
 
 #define HEALTH_MS 30000      /* between two looks */
@@ -152,12 +154,31 @@ static void on_health_start(struct command *command, bool ok, const char *text)
     }
 }
 
+/* Returns whether this user can open the lock file of one of the node's databases in `folder`. */
+static bool has_readable_lock(const char *folder)
+{
+    static const char *const names[] = {"application.db", "blockstore.db", "state.db"};
+    char path[PLACE_MAX + sizeof "/application.db/LOCK"];
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (disk_allows(text_fit(path, sizeof path, "%s/%s/LOCK", folder, names[i]), R_OK))
+            return true;
+    return false;
+}
+
+static bool can_see_locks(const char *home)
+{
+    char folder[PLACE_MAX];
+    return has_readable_lock(text_fit(folder, sizeof folder, "%s/data", home)) ||
+           (place_find_db_dir(home, folder) && has_readable_lock(folder));
+}
+
 /* Returns whether the node neither answers nor holds its databases. That outweighs command.health,
- * which might only look at a supervisor or a proxy. */
+ * which might only look at a supervisor or a proxy. Locks that cannot be seen prove nothing. */
 static bool is_node_seen_down(const struct command *command)
 {
     const char *home = place_home(command->settings);
-    return home && command->facts->is_silent && !databases_are_locked(home);
+    return home && command->facts->is_silent && can_see_locks(home) &&
+           !databases_are_locked(home) && find_node_pid(command) == 0;
 }
 
 static void on_health(void *driver, bool ok, const char *text)

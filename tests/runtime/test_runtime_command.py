@@ -122,6 +122,8 @@ class Commands(unittest.TestCase):
             tool = world.commands(f"--process-home={world.home}", "--command-health=true")
             tool.ask("supervise", "changed up")
             tool.say("silent yes")
+            self.assertIn("already running", tool.step("start"))  # No lock can be seen yet.
+            (world.home / "data/state.db/LOCK").touch()
             self.assertIn("ended start ok", tool.step("start"))
             self.assertEqual(world.called(), ["start"])
 
