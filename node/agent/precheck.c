@@ -17,6 +17,7 @@
 #define FRESH_MS 500
 #define UPGRADE_AGAIN_MS 3000
 #define FINDING_AGAIN_MS 3000
+#define MINUTE_MS 60000
 #define ALL_AGAIN_MS 600000 /* a database can have 200,000 files */
 #define HELP_MS 2000        /* the loop waits for the binary, so one that takes longer passes */
 
@@ -69,8 +70,10 @@ static void check_binary(struct agent *agent, bool is_full)
     struct fault *why = &findings->of_binary;
     char path[COSMOVISOR_PATH_MAX];
     if (!runtime_driver(settings)->is_parent || !cosmovisor_find(&tree, settings, why) ||
-        !cosmovisor_binary(&tree, NULL, path, why))
+        !cosmovisor_binary(&tree, NULL, path, why)) {
+        findings->binary = 0; /* a file that is put back counts as changed */
         return;
+    }
     uint64_t file = disk_fingerprint_file(path);
     if (!is_full && file == findings->binary)
         return;
@@ -181,8 +184,10 @@ void precheck_poll(struct agent *agent)
         bool had_host_finding = *findings->of_host != '\0';
         bool is_full = findings->all_checked_ms == 0 ||
                        zclock_mono() - findings->all_checked_ms >= ALL_AGAIN_MS;
+        /* The loop waits for the binary, so an unchanged one is tried only once a minute. */
+        bool is_new_minute = zclock_mono() / MINUTE_MS != findings->checked_ms / MINUTE_MS;
         if (keeps_binary && !had_host_finding)
-            check_binary(agent, is_full || has_finding);
+            check_binary(agent, is_full || (has_finding && is_new_minute));
         check_host(agent, is_full);
         /* A quick check can confirm a finding, but only a full one can show that it is over. */
         if (had_host_finding && !is_full && !*findings->of_host)
