@@ -100,7 +100,7 @@ static bool export_state_from_copy(const struct rehearsal *rehearsal, const char
         (void)unlink(out);
         if (create_scratch_home(rehearsal, home, fault) &&
             copy_application_data(rehearsal, home, fault) &&
-            program_run_logged(argv, home, out, STEP_MS, fault))
+            program_run_while_room(argv, home, out, STEP_MS, fault))
             return true;
     }
     return false;
