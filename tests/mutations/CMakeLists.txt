@@ -46,7 +46,7 @@ stagger_fast_executable(broken_open ../coord/open_search.c "broken_core;PkgConfi
 stagger_fast_executable(broken_host "../model/host_search.c;../model/key_search.c;../model/key_history_search.c" "broken_core;PkgConfig::LIBCRYPTO")
 stagger_fast_executable(broken_group ../model/group_search.c "broken_core;PkgConfig::LIBCRYPTO")
 stagger_fast_executable(broken_owner ../model/owner_search.c "broken_core;PkgConfig::LIBCRYPTO")
-stagger_fast_executable(broken_life "../model/life_search.c;../model/life_host.c;../model/life_detours.c ../model/life_placing.c" "broken_core;PkgConfig::LIBCRYPTO")
+stagger_fast_executable(broken_life "../model/life_search.c;../model/life_host.c;../model/life_detours.c;../model/life_placing.c" "broken_core;PkgConfig::LIBCRYPTO")
 foreach(catcher IN ITEMS simulator search worlds open host group owner life)
     stagger_script(test_broken_${catcher} run 300 PROPERTIES COST 10)
 endforeach()
