@@ -12,6 +12,7 @@
 #include "node/runtime/internal.h"
 #include "node/status/alarm.h"
 #include "node/status/concern.h"
+#include "node/status/planned.h"
 #include "node/status/status.h"
 #include "tests/node/desk_world.h"
 #include "node/state/permit.h"
@@ -258,6 +259,7 @@ static void the_page_counts_misses_since_the_chain_was_asked(void **state)
     assert_int_equal(get_misses_left_on_page(), 107);
 
     set_missed(115);
+    facts->self_at.height = 1;
     assert_int_equal(get_misses_left_on_page(), 0);
 }
 
@@ -375,7 +377,9 @@ static void a_jailed_validator_is_not_threatened_with_jail(void **state)
     (void)state;
     json_decref(desk_ask("{\"command\":\"pause\",\"reason\":\"a disk\",\"expected_ms\":60000}\n"));
     desk_until(COORD_OFFLINE);
+    planned_follow_turn(desk_agent);
     desk_blocks(40);
+    desk_agent->alarm.work.began_ms -= 4 * MINUTE_MS; /* these blocks take no real time */
     assert_non_null(strstr(find_concern(MESSAGE_AWAY).text, "jails the validator in"));
 
     desk_agent->core.own.status = COORD_JAILED; /* no block has shown that yet */
