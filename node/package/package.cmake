@@ -128,6 +128,7 @@ set(pages
     tests/README.md
     tests/bench/README.md
     tests/chaos/README.md
+    tests/chaos/table/README.md
     tests/model/README.md
     tests/real/README.md
 )

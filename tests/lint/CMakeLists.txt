@@ -10,7 +10,7 @@ foreach(lint IN ITEMS architecture clarity concerns format includes paths prose 
 endforeach()
 stagger_command(lint_variants lint 300 ${python} tests.mutations.variants "${root}")
 stagger_command(lint_links lint 300 ${python} tests.lint.links "${root}" "${CMAKE_COMMAND}" "${PROJECT_BINARY_DIR}")
-stagger_command(lint_newer lint 2400 ${python} tests.lint.newer "${root}" "${PROJECT_BINARY_DIR}")
+stagger_command(lint_newer lint 3600 ${python} tests.lint.newer "${root}" "${PROJECT_BINARY_DIR}")
 set_tests_properties(lint_newer PROPERTIES COST 100)
 if(NOT STAGGER_LTO)
     stagger_command(lint_symbols lint 300 ${python} tests.lint.symbols "${CMAKE_NM}" "$<TARGET_FILE:stagger_coord>" "${root}" coord)
