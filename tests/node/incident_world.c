@@ -143,6 +143,12 @@ STAND_IN(enum ready_state, ready_get_state, const struct ready *ready)
     return night.ready;
 }
 
+STAND_IN(enum fetch_change, ready_get_change, const struct ready *ready)
+{
+    (void)ready;
+    return FETCH_AS_PREPARED;
+}
+
 STAND_IN(const char *, ready_get_text, const struct ready *ready)
 {
     (void)ready;
