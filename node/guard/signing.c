@@ -368,13 +368,23 @@ bool guard_reset_signing_state(struct agent *agent, struct fault *fault)
     return return_to_operators_file(agent, NULL, fault);
 }
 
+/* Returns whether nothing has come of the previous start: no answer, no exit and no stop. A node
+ * that is started again and again must not count as just started for ever. */
+static bool is_start_repeated(const struct agent *agent)
+{
+    int64_t started_ms = agent->alarm.node_started_ms;
+    return started_ms != 0 && agent->guard.progress.shown_ms < started_ms &&
+           !agent->guard.signing.was_stopped && !*agent->node.trouble;
+}
+
 void guard_note_start(void *owner)
 {
     struct agent *agent = owner;
     struct guard_signing *s = &agent->guard.signing;
     bool has_changed = s->is_final || s->needs_restart;
     guard_note_key_start(agent);
-    agent->alarm.node_started_ms = zclock_mono();
+    if (!is_start_repeated(agent))
+        agent->alarm.node_started_ms = zclock_mono();
     s->was_running = s->has_seen_last_run = true;
     s->is_final = s->needs_restart = s->was_stopped = s->is_owner_current = false;
     s->down_height = 0;

@@ -205,7 +205,8 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct advi
         *advice = advise_on_owed_start(agent, trouble);
     else if (*trouble)
         *advice = advise_on_exited_node(agent, trouble);
-    else if (status_is_node_starting(agent))
+    else if (status_is_node_starting(agent) &&
+             (can_runtime_see_node(agent) || !planned_is_overdue(agent)))
         *advice = advise_on_starting_node(agent);
     else if (agent->alarm.is_loading ||
              (can_runtime_see_node(agent) && !out && !is_unanswered_for_long(agent)))

@@ -438,13 +438,14 @@ static void check_agent_disk(const struct agent *agent, struct concerns *all)
 }
 
 /* Returns whether the node is proven to work, so that concerns about it can end. One that answers
- * might still be stuck: it must also have shown a new block, unless the chain has none either. */
+ * might still be stuck: it must also have shown or signed a new block, unless the chain has none. */
 static bool is_node_known_healthy(const struct agent *agent)
 {
     enum verdict_chain chain = guard_judge_chain(agent);
     return status_node_answers(agent) &&
-           (guard_is_node_rising(agent) || agent->follow.halted || agent->life.suspended ||
-            chain == VERDICT_CHAIN_HALTED || chain == VERDICT_CHAIN_IDLES);
+           (guard_is_node_rising(agent) || status_has_node_just_signed(agent) ||
+            agent->follow.halted || agent->life.suspended || chain == VERDICT_CHAIN_HALTED ||
+            chain == VERDICT_CHAIN_IDLES);
 }
 
 /* Returns whether the node's start is all that there is to say. A further start does not renew

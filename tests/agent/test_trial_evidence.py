@@ -154,7 +154,7 @@ class BusyChain(Case):
         self.start_others(self.program)
         agent.command("reboot", "--to", "v2", "--end-maintenance")
         self.assertEqual(await_concern(agent, "its node is on chain next-2"), "critical")
-        self.net.wait_height(70)
+        poll(lambda: self.net.height() >= 70, "the new chain has block 70", 180)
         agent.stop()
         agent.start()
         poll(lambda: agent.command("forget")[0] == 0, "the agent forgets the old chain", again_s=1)
