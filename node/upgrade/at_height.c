@@ -134,7 +134,8 @@ static void log_end_of_upgrade(struct agent *agent, bool is_skipped)
         proof = "the node is in sync with the new version";
     else if (agent_is_ready(agent) && !agent_in_set(agent))
         proof = "this validator is out of the set, and its node is in sync with the new version";
-    else if (guard_judge_chain(agent) == VERDICT_CHAIN_IDLES)
+    else if (place_signed_height(place_home(agent->settings)) < agent->guard.trial.proof_height &&
+             guard_judge_chain(agent) == VERDICT_CHAIN_IDLES)
         proof = "the new version has executed the chain's latest block";
     if (is_skipped)
         agent_say(
