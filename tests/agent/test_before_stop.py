@@ -101,6 +101,7 @@ def test_an_urgent_patch_and_its_rollback(world):
 def test_an_urgent_patch_stops_no_chain(world):
     world.net.node("stop", 4)
     agent = start_agent(world, "v2")
+    agent.asked(lambda: "4 of 5 validators" in agent.command("status")[1], "it misses validator 4")
     expect(agent, 2, "block", "reboot --now --to v2")
     assert agent.status()["state"] == "IDLE"
 

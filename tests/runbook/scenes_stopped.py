@@ -27,7 +27,8 @@ def pruning_in_maintenance(world: World) -> Acts:
     return {"let it finish": start_tool(world).kill}
 
 
-@scene("concerns_check_stopped", "old-unit", "is active or retrying", chains=("cosmos",))
+@scene("concerns_check_stopped", "old-unit", "is active or retrying", chains=("cosmos",),
+       in_real_time=True)  # its own /run hides the virtual clock
 def old_unit_retries(world: World) -> None:
     """The unit that ran the node before the agent has been started from habit."""
     world.devnet()
