@@ -229,6 +229,15 @@ void concerns_destroy(struct agent *agent)
 
 /* --- what has changed --- */
 
+/* Returns whether the list has a concern of the same kind that is at least as urgent. */
+static bool is_concern_replaced(const struct known_concern *known, const struct concerns *all)
+{
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].kind == known->kind && all->list[i].level >= known->level)
+            return true;
+    return false;
+}
+
 void concerns_remember(struct agent *agent, const struct concerns *all)
 {
     /* A concern whose state is not known at the moment stays as it was. */
@@ -248,8 +257,7 @@ void concerns_remember(struct agent *agent, const struct concerns *all)
             listed = is_same_concern(known, &all->list[k]);
         if (listed)
             continue;
-        /* A different concern of its kind has taken its place, so it must not return later. */
-        if (concern_has_error(all, known->kind))
+        if (is_concern_replaced(known, all)) /* so it must not return later */
             known->is_earlier = false;
         if (!(all->known >> known->kind & 1)) {
             known->is_listed = false;
