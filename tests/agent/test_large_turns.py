@@ -65,7 +65,7 @@ class Past(HostCase):
     def test_a_new_agent_draws_as_an_old_one(self) -> None:
         """Its validator and 2 are rested, and 1 is lost."""
         def list_draws(age: int) -> list[Json]:
-            shape = replace(SLOW, head=SLOW.head - age, past=900 if age < 10 else 300,
+            shape = replace(SLOW, head=SLOW.head - age, past=900 if age < 10 else 520,
                             absent=lambda height: (0, 1, 2) if 0 < height - BOUNDARY < 9 else (1,))
             draws = []
             with LargeHost(shape) as host:

@@ -64,8 +64,9 @@ def port_taken(world: World) -> Acts:
 @scene("concerns_check_node", "get_down_since_ms(agent)", "neither answers nor signs", chains=("kira", "dcl", "cosmos"))
 def frozen_node(world: World) -> None:
     """The node's process is suspended."""
-    world.devnet()
-    world.ready(0, world.in_its_hands())
+    net = world.devnet()
+    world.ready(0, world.in_its_hands()).until(lambda now: now["node"]["answers"], "it has started")
+    net.next_blocks(5)
     world.signal(0, signal.SIGSTOP)
 
 
