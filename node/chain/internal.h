@@ -187,6 +187,7 @@ struct ask_records {
     uint64_t total;
     int64_t height; /* all pages are asked at this one, 0: at the latest */
     int64_t lowest; /* of the answers */
+    bool is_mixed;  /* the answers are of different heights */
     bool unpinned;  /* the node no longer has the height of the first page */
     uint8_t key[QUERY_KEY_MAX];
     size_t key_size;
@@ -230,6 +231,7 @@ struct ask {
     int64_t height; /* of the topic's calls: the lowest so far */
     struct query_record record;
     bool registered;
+    uint32_t record_retries;
     struct query_signing signing;
     struct chain_patience patience;
 };

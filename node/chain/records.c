@@ -97,6 +97,7 @@ static bool page_good(struct ask *ask, const struct told *told)
 
 static void page_height(struct ask_records *r, int64_t height)
 {
+    r->is_mixed |= r->lowest && r->lowest != height;
     r->lowest = r->lowest && r->lowest < height ? r->lowest : height;
     if (r->height == 0 && !r->unpinned)
         r->height = height;
@@ -155,6 +156,15 @@ static void page_ask(struct ask *ask)
 
 /* --- DCL: who of them is disabled, and by whom --- */
 
+/* Returns whether a validator might look jailed only because it was enabled between two answers. */
+static bool is_jail_in_doubt(const struct ask_records *r)
+{
+    for (uint32_t i = 0; r->is_mixed && i < r->count; i++)
+        if (r->records[i].status == COORD_JAILED)
+            return true;
+    return false;
+}
+
 static void disabled_done(struct job *job, uint32_t topic, struct told *told)
 {
     struct ask *ask = (struct ask *)job;
@@ -171,6 +181,8 @@ static void disabled_done(struct job *job, uint32_t topic, struct told *told)
         ask_over(ask, topic, told);
     else if (r->key_size)
         disabled_ask(ask);
+    else if (is_jail_in_doubt(r))
+        records_again(ask, "a block came while they were read");
     else
         records_hand_over(ask);
 }

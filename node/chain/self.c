@@ -3,6 +3,8 @@
 
 #include "node/chain/internal.h"
 
+#define RECORD_RETRIES_MAX 4
+
 const struct query_record *chain_record_of(const struct chain_facts *facts,
                                            const uint8_t account[ACCOUNT_ADDRESS_SIZE])
 {
@@ -104,16 +106,33 @@ static bool disabled_take(struct ask *ask, struct told *told)
                                &told->fault);
 }
 
+/* Returns whether the record and the list of disabled validators have to be read again, at one
+ * height. DCL marks a disabled validator as jailed, and only that list tells the two apart. So a
+ * validator that is enabled between the two answers looks jailed. */
+static bool is_jail_in_doubt(const struct ask *ask, const struct told *told)
+{
+    bool has_answer = told->good || told->missing;
+    if (ask->record.status != COORD_JAILED)
+        return false;
+    if (ask->record_retries == 0)
+        return has_answer;
+    return !has_answer && told->code != 0 && ask->record_retries < RECORD_RETRIES_MAX;
+}
+
 /* The uptime counters, or whether and by whom it is disabled. Neither need be there. */
 static void detail_done(struct job *job, uint32_t counted, struct told *told)
 {
     struct ask *ask = (struct ask *)job;
     if (told->good)
         told->good = counted ? signing_take(ask, told) : disabled_take(ask, told);
-    if (told->good || told->missing)
+    if (!counted && is_jail_in_doubt(ask, told)) {
+        ask->record_retries++;
+        ask_self_start(ask);
+    } else if (told->good || told->missing) {
         ask_passed_start(ask);
-    else
+    } else {
         ask_over(ask, CHAIN_SELF, told);
+    }
 }
 
 static void detail_ask(struct ask *ask)
@@ -122,6 +141,7 @@ static void detail_ask(struct ask *ask)
     struct query query;
     char address[BECH32_TEXT_MAX];
     bool counted = chain->driver->uptime_is_counted;
+    bool is_pinned = ask->record_retries > 0 && ask->record.status == COORD_JAILED;
     if (counted) {
         chain_address(chain, ask->record.consensus, "valcons", address);
         query_signing(address, &query);
@@ -129,8 +149,8 @@ static void detail_ask(struct ask *ask)
         chain_address(chain, ask->account, "valoper", address);
         query_disabled_one(address, &query);
     }
-    job_query(&ask->job, counted ? "signing info" : "disabled validator", &query, 0, ask->endpoint,
-              detail_done, counted);
+    job_query(&ask->job, counted ? "signing info" : "disabled validator", &query,
+              is_pinned ? ask->height : 0, ask->endpoint, detail_done, counted);
 }
 
 /* Ours among what came: a node that does not know the filter answers with all it has. */

@@ -119,6 +119,27 @@ def dcl():
     assert own["status"] == ACTIVE and not own["by_trustees"]
 
 
+def dcl_enabled_between_two_answers():
+    """The record says "jailed", and the disabled list of the next block no longer explains it."""
+    ledger = world("dcl", validators=4)
+    me = ledger.validators[0]
+
+    def enable_first(params, usual):
+        if "Disabled" in params["path"] and me.status == "DISABLED":
+            me.status = "ACTIVE"
+            ledger.produce()
+        return usual(params)
+
+    def read_facts(status, topic):
+        me.status = status
+        node = Node(ledger)
+        node.hooks["abci_query"] = enable_first
+        return ask([node], [topic])["facts"]
+    assert read_facts("DISABLED", "self")["self"]["status"] == ACTIVE
+    assert {r["status"] for r in read_facts("DISABLED", "records")["records"]["list"]} == {ACTIVE}
+    assert read_facts("JAILED", "self")["self"]["status"] == JAILED
+
+
 def proposal(number, name, result, url="/kira.upgrade.ProposalSoftwareUpgrade", time=1_800_000_000):
     content = field(1, name) + field(3, time) + field(8, "memo") + field(9, 1)
     return field(1, number) + field(2, "t") + field(4, field(1, url) + field(2, content)) + field(10, result)
