@@ -22,7 +22,7 @@ from ..host.disks import (
 )
 from ..host.node import Node, Nodes, Panic
 from ..host.page_cache import mark_synced
-from ..machine.clock import Clock
+from ..machine.clock import Clock, now
 from ..machine.processes import Processes
 from ..machine.puppets import Puppet
 from ..network import DEVNET, FOLDER
@@ -162,7 +162,7 @@ class NetworkNode(Node):
         self.disks.user.give_tree(home / "data")
         self.peer.chain, self.peer.height, self.peer.has_failed = self.mark.chain, self.mark.height, False
         self.seat.links.update()
-        self.is_serving = True
+        self.is_serving, self.run.serves_at = True, min(self.run.serves_at, now())
         self.puppet.tell("run " + "\t".join(list_program_words(self.version.software + fault, "start", "--home", str(home))))
 
     async def listen(self) -> None:
