@@ -15,7 +15,6 @@
 #include "node/upgrade/target.h"
 #include "node/guard/guard.h"
 #include "node/state/permit.h"
-#include "node/status/concern_stopped.h"
 #include "node/status/planned.h"
 
 #define NAME_WAIT_MS 5000 /* for the target's binary to print its version */
@@ -193,17 +192,6 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
     return object;
 }
 
-/* Warns in the answer to a `pause` of an old unit, which would undo the stop. */
-static void warn_of_old_unit(const struct agent *agent, json_t *object)
-{
-    const struct advice old_unit = status_explain_old_unit(agent);
-    if (!*old_unit.text)
-        return;
-    if (!json_is_array(json_object_get(object, "risks")))
-        json_set(object, "risks", json_array());
-    json_array_append_new(json_object_get(object, "risks"), json_text(old_unit.text));
-}
-
 /* The client is told first, so that what it waits for comes behind the answer to its command. */
 static void answer(struct agent *agent, struct control_client *client,
                    const struct agent_request *request, json_t *object)
@@ -211,7 +199,7 @@ static void answer(struct agent *agent, struct control_client *client,
     bool restarts =
         request->question != ASK_PAUSE && !*request->target && owner_is_restarting(&agent->owner);
     if (request->question == ASK_PAUSE)
-        warn_of_old_unit(agent, object);
+        warnings_add_to_answer(object, "risks", warnings_list_for_request(agent, request));
     if (!request->wait || request->dry_run || !in_bool(object, "ok")) {
         control_answer(client, object);
         return;

@@ -174,7 +174,10 @@ static json_t *refuse_if_migrating(const struct agent *agent, const struct agent
  * it. */
 json_t *agent_refusal(const struct agent *agent, const struct agent_request *request)
 {
-    json_t *refusal = agent_refuse_while_key_is_held(agent, request);
+    struct agent_request restart = *request;
+    if (undoes_turn(agent, request) && guard_suspects_spare(agent)) /* which `cancel` can do too */
+        restart.question = ASK_REBOOT;
+    json_t *refusal = agent_refuse_while_key_is_held(agent, &restart);
     if (!refusal)
         refusal = refuse_if_migrating(agent, request);
     if (!refusal && restart_takes_request(agent, request)) {

@@ -6,6 +6,7 @@
 #include "node/backup/backup.h"
 #include "node/base/json_value.h"
 #include "node/chain/proposals.h"
+#include "node/status/concern_stopped.h"
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/target.h"
 
@@ -71,6 +72,8 @@ json_t *warnings_list_for_request(const struct agent *agent, const struct agent_
         warn_of_pending_upgrade(agent, request->target, list);
         warn_of_no_way_back(agent, list);
     }
+    if (request->question == ASK_PAUSE && *stopped_get_old_unit(agent))
+        json_array_append_new(list, json_text(status_explain_old_unit(agent).text));
     return list;
 }
 

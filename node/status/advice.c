@@ -61,6 +61,13 @@ static struct advice advise_earlier_version(const struct agent *agent)
     return (struct advice){.text = ""};
 }
 
+struct advice advise_on_absence(const struct agent *agent)
+{
+    return agent_is_in_maintenance(agent)
+               ? remedy_advise(SHELL_LINE("stagger", "unpause"), " ends the maintenance")
+               : remedy_advise_log(agent->settings);
+}
+
 struct advice advise_restart(const struct agent *agent)
 {
     const struct advice earlier = advise_earlier_version(agent);

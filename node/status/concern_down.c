@@ -156,16 +156,27 @@ static bool advise_on_roots_data(const struct agent *agent, struct advice *advic
     return true;
 }
 
+static struct holder find_stray_node(const struct agent *agent)
+{
+    const char *home = place_home(agent->settings);
+    if (!agent->runtime || !home || !status_node_answers(agent) || can_runtime_see_node(agent))
+        return holder_describe(0);
+    int pid = databases_find_holder(home);
+    return holder_describe(pid == runtime_pid(agent->runtime) ? 0 : pid);
+}
+
+bool status_is_node_stray(const struct agent *agent)
+{
+    return find_stray_node(agent).is_node;
+}
+
 /* Advises on a node that answers and has its databases, although the driver's own has `trouble`.
  * Returns false if that is not so. An operator who reads "down" might start a spare. */
 static bool advise_on_stray_node(const struct agent *agent, const char *trouble,
                                  struct advice *advice)
 {
-    const char *home = place_home(agent->settings);
-    if (!home || !status_node_answers(agent) || can_runtime_see_node(agent))
-        return false;
-    const struct holder holder = holder_describe(databases_find_holder(home));
-    if (!holder.is_node || holder.pid == runtime_pid(agent->runtime))
+    const struct holder holder = find_stray_node(agent);
+    if (!holder.is_node)
         return false;
     const struct advice log = remedy_advise_log(agent->settings);
     advice->remedy = log.remedy;
@@ -189,6 +200,10 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct advi
         trouble = agent->node.restart.failure;
     if (!*trouble && guard_is_crashing(agent))
         trouble = agent->guard.cause.last_exit;
+    /* A stop does not reach a stray node, so it explains nothing about that. */
+    if (!lasts && agent->node.step == STEP_STOP && *agent->node.trouble &&
+        advise_on_stray_node(agent, trouble, advice))
+        return true;
     if (!status_is_meant_to_run(agent) || planned_explains_absence(agent) ||
         ((lasts || !*trouble) && !is_node_down(agent)))
         return false;

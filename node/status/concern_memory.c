@@ -47,10 +47,7 @@ void concerns_add_standing_outage(const struct agent *agent, struct concerns *al
     const struct known_concern *known = concerns_find_standing_outage(agent, all);
     if (!known)
         return;
-    const struct advice next =
-        agent_is_in_maintenance(agent)
-            ? remedy_advise(SHELL_LINE("stagger", "unpause"), " ends the maintenance")
-            : remedy_advise_log(agent->settings);
+    const struct advice next = advise_on_absence(agent);
     struct concern *concern = concern_raise(
         all, concern_add(all, known->kind, known->level, known->about, known->since_ms,
                          "%s; nothing shows yet that this is over; %s", known->gist, next.text));
@@ -111,9 +108,9 @@ static void record_concern_end(const struct agent *agent, const struct known_con
 }
 
 /* Converts a present concern into its entry in the memory, keeping the times of an earlier
- * entry. */
+ * entry. An outage also keeps its words while the node starts: those of a start are soon untrue. */
 static struct known_concern make_memory_entry(const struct concern_memory *memory,
-                                              const struct concern *concern)
+                                              const struct concern *concern, bool is_node_starting)
 {
     const struct known_concern *before = find_remembered_concern(memory, concern);
     struct known_concern known = {.kind = concern->kind,
@@ -127,7 +124,9 @@ static struct known_concern make_memory_entry(const struct concern_memory *memor
     if (concern->is_recovering)
         known.returns_ms = before && before->returns_ms > 0 ? before->returns_ms : agent_now().ms;
     memcpy(known.about, concern->about, sizeof known.about);
-    if ((concern->is_recovering || concern->is_earlier) && before)
+    bool is_restarted =
+        is_node_starting && concern->is_outage && before && before->level == concern->level;
+    if ((concern->is_recovering || concern->is_earlier || is_restarted) && before)
         memcpy(known.gist, before->gist, sizeof known.gist);
     else
         snprintf(known.gist, sizeof known.gist, "%.*s",
@@ -246,7 +245,7 @@ void concerns_remember(struct agent *agent, const struct concerns *all)
     uint32_t kept = all->count;
     bool changed = false;
     for (uint32_t k = 0; k < all->count; k++) {
-        now[k] = make_memory_entry(memory, &all->list[k]);
+        now[k] = make_memory_entry(memory, &all->list[k], status_is_node_starting(agent));
         const struct known_concern *before = find_remembered_concern(memory, &all->list[k]);
         changed |= !before || before->level != now[k].level;
     }

@@ -17,10 +17,7 @@
 /* Reports a node that has not worked when its repair began, if nothing had been reported by then. */
 static void report_node_in_repair(const struct agent *agent, struct concerns *all)
 {
-    const struct advice next =
-        agent_is_in_maintenance(agent)
-            ? remedy_advise(SHELL_LINE("stagger", "unpause"), " ends the maintenance")
-            : remedy_advise_log(agent->settings);
+    const struct advice next = advise_on_absence(agent);
     struct concern *concern = concern_raise(
         all, concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", 0,
                          "its node was not working when the work on it began: %s", next.text));

@@ -585,10 +585,7 @@ static void check_jail_distance(const struct agent *agent, struct concerns *all)
     bool misses = agent_is_ready(agent) && count_missed_blocks(agent, HEIGHT_NONE).lately > 0;
     if ((!is_stopped && !misses) || jail_ms > jail.limit_ms / NEAR_JAIL)
         return;
-    const struct advice next =
-        agent_is_in_maintenance(agent)
-            ? remedy_advise(SHELL_LINE("stagger", "unpause"), " ends the maintenance")
-            : remedy_advise_log(agent->settings);
+    const struct advice next = advise_on_absence(agent);
     concern_set_remedy(
         agent,
         concern_add(all, MESSAGE_SIGNING, MESSAGE_CRITICAL, "!", 0,

@@ -42,7 +42,8 @@ static bool is_node_known_down(const struct agent *agent)
 static const char *describe_signing_state(const struct agent *agent)
 {
     if (is_node_known_down(agent))
-        return "in the set, but its node is down";
+        return status_is_node_stray(agent) ? "in the set; its node runs, unseen by the driver"
+                                           : "in the set, but its node is down";
     if (!agent->feed || status_node_answers(agent) || status_signs_without_rpc(agent))
         return signing_sentence;
     return agent->node.step == STEP_START ? "in the set; its node is being started"

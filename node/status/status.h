@@ -119,6 +119,8 @@ int64_t status_measure_unanswered_ms(const struct agent *agent);
 int64_t status_measure_start_ms(const struct agent *agent);
 /* Returns whether the node was started within the last minute, and has neither answered nor exited. */
 bool status_is_node_starting(const struct agent *agent);
+/* Returns whether a node answers and has the databases, although the driver does not see it. */
+bool status_is_node_stray(const struct agent *agent);
 /* Says that the node is starting, and where to watch that. */
 struct advice advise_on_starting_node(const struct agent *agent);
 /* Updates since when the node has not answered; call it each second. */
@@ -142,6 +144,8 @@ bool advice_is_safe(const struct agent *agent, const struct shell_line *remedy);
 /* Advises how to start a node that is down. If its signing state or an unfinished restore must be
  * checked first, only the agent may start it. */
 struct advice advise_start(const struct agent *agent);
+/* Advises `unpause` in a maintenance, and otherwise a look at the node's log. */
+struct advice advise_on_absence(const struct agent *agent);
 /* Advises how to restart a node that runs and does not work. */
 struct advice advise_restart(const struct agent *agent);
 /* Says how a maintenance continues in which the operator stops the node. */

@@ -60,6 +60,17 @@ class Maintenance(Case):
         self.agent.start()
         self.await_calm_stop()
 
+    def test_a_pause_next_to_a_stray_node_stays_critical(self):
+        self.start_agent(self.world.in_its_hands())
+        self.agent.stop()
+        self.world.signal(0, signal.SIGKILL)
+        self.net.next_blocks(1, 1)
+        start_stray_node(self.world)
+        self.agent.start().until(lambda status: "unseen by the driver" in status["state_sentence"],
+                                 "the node is not called down")
+        self.assertEqual(self.agent.command("pause", "--force", "--reason", "work")[0], 0)
+        self.assertEqual(self.agent.command("status", "--check")[0], 2)
+
     def test_unpause_says_that_it_cannot_see_a_spare(self):
         self.start_agent(self.world.in_its_hands(chain__others=None))
         begin_maintenance(self.agent)
