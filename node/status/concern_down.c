@@ -156,6 +156,7 @@ static bool advise_on_roots_data(const struct agent *agent, struct advice *advic
     return true;
 }
 
+/* Whatever has the databases while the node answers is that node, however its command reads. */
 static struct holder find_stray_node(const struct agent *agent)
 {
     const char *home = place_home(agent->settings);
@@ -167,7 +168,7 @@ static struct holder find_stray_node(const struct agent *agent)
 
 bool status_is_node_stray(const struct agent *agent)
 {
-    return find_stray_node(agent).is_node;
+    return find_stray_node(agent).pid != 0;
 }
 
 /* Advises on a node that answers and has its databases, although the driver's own has `trouble`.
@@ -176,7 +177,7 @@ static bool advise_on_stray_node(const struct agent *agent, const char *trouble,
                                  struct advice *advice)
 {
     const struct holder holder = find_stray_node(agent);
-    if (!holder.is_node)
+    if (holder.pid == 0)
         return false;
     const struct advice log = remedy_advise_log(agent->settings);
     advice->remedy = log.remedy;
