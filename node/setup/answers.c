@@ -305,20 +305,17 @@ static bool set_chain_settings(const struct answers *answers, bool same_node,
 
 /* --- the merged settings --- */
 
-/* Sets the agent's folder, key and passphrase file where they are not set. */
-static bool set_default_paths(const struct answers *answers, struct settings *settings,
-                              struct fault *fault)
+static bool set_default_folder(const struct answers *answers, struct settings *settings,
+                               struct fault *fault)
 {
-    if (!is_setting_set(settings, SETTING_AGENT_DIR) &&
-        !set_if_not_empty(settings, SETTING_AGENT_DIR, answers->dir, fault))
-        return false;
-    if (settings_watches_only(settings) || settings_role(settings) == ROLE_FOLLOWER)
-        return true;
-    /* chain.validator is left at auto where it can be, so that the agent keeps its own doubts. */
-    if (answers->expects_no_key && settings_role(settings) == ROLE_AUTO &&
-        !has_signing_account(settings))
-        return !settings_need_account(settings) ||
-               settings_read_flag(settings, SETTING_CHAIN_VALIDATOR, "no", fault);
+    return is_setting_set(settings, SETTING_AGENT_DIR) ||
+           set_if_not_empty(settings, SETTING_AGENT_DIR, answers->dir, fault);
+}
+
+/* Sets the key, its folder and its passphrase file where they are not set. */
+static bool set_default_key(const struct answers *answers, struct settings *settings,
+                            struct fault *fault)
+{
     if (!has_signing_account(settings) &&
         !set_if_not_empty(settings, SETTING_ACCOUNT_KEY, answers->key, fault))
         return false;
@@ -330,6 +327,21 @@ static bool set_default_paths(const struct answers *answers, struct settings *se
             is_setting_set(settings, SETTING_ACCOUNT_PASSPHRASE_FD) ||
             set_if_not_empty(settings, SETTING_ACCOUNT_PASSPHRASE_FILE, answers->passphrase_file,
                              fault));
+}
+
+/* Gives an agent that might sign the default key. If no key is expected and the settings would
+ * need one, sets chain.validator = no instead. */
+static bool choose_key_or_role(const struct answers *answers, struct settings *settings,
+                               struct fault *fault)
+{
+    if (settings_watches_only(settings) || settings_role(settings) == ROLE_FOLLOWER)
+        return true;
+    /* chain.validator is left at auto where it can be, so that the agent keeps its own doubts. */
+    if (answers->expects_no_key && settings_role(settings) == ROLE_AUTO &&
+        !has_signing_account(settings))
+        return !settings_need_account(settings) ||
+               settings_read_flag(settings, SETTING_CHAIN_VALIDATOR, "no", fault);
+    return set_default_key(answers, settings, fault);
 }
 
 struct settings *answers_build_settings(const struct answers *answers, struct fault *fault)
@@ -345,7 +357,8 @@ struct settings *answers_build_settings(const struct answers *answers, struct fa
     for (enum setting i = 0; good && i < SETTING_COUNT; i++)
         good = settings_copy(settings, answers->given, i, fault);
     if (good && set_missing_binary_name(answers, settings, fault) &&
-        set_default_paths(answers, settings, fault))
+        set_default_folder(answers, settings, fault) &&
+        choose_key_or_role(answers, settings, fault))
         return settings;
     settings_destroy(&settings);
     return NULL;
