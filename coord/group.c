@@ -168,6 +168,7 @@ void group_see_links(struct group_watch *group)
 bool group_has_returned_unchanged(const struct group_watch *group, uint32_t index,
                                   struct instant since)
 {
+    assert(index <= GROUP_OWN);
     const struct group_member *member = &group->members[index];
     return index != group->self && member->went_down.ms > since.ms && has_answered(member) &&
            member->version != 0 &&
@@ -183,6 +184,7 @@ static bool is_recent(const struct group_watch *group, const struct group_member
 
 bool group_is_steady(const struct group_watch *group, uint32_t index, struct instant now)
 {
+    assert(index <= GROUP_OWN);
     const struct group_member *member = &group->members[index];
     return member->health == GROUP_IN_SYNC && is_recent(group, member, now) &&
            spans_trial(group, member, member->since);
@@ -264,6 +266,7 @@ struct census {
 static struct census take_census(const struct group_watch *group,
                                  const struct group_request *request)
 {
+    assert(group->self != GROUP_NOBODY && group->twin == GROUP_NOBODY);
     struct census census = {.is_sentry = !request->is_validator &&
                                          !group->members[group->self].is_validator};
     for (uint32_t i = 0; i < group->terms.count; i++) {
@@ -336,6 +339,7 @@ static bool name_member_on_trial(const struct group_watch *group,
                                  const struct group_request *request, uint32_t member,
                                  struct group_answer *answer)
 {
+    assert(member < group->terms.count);
     int64_t left_ms =
         group->terms.trial_ms - instant_since(request->now, group->members[member].since);
     answer->wait_ms = left_ms > 0 ? left_ms : 0;
@@ -474,11 +478,20 @@ static bool has_right_of_way(const struct group_watch *group, const struct group
     return instant_since(request->now, quiet) >= measure_rotation_ms(group);
 }
 
-/* `oldest` is the time of the oldest list of peers that counts. */
+/* Decides whether this is the moment to stop, once no member is in the way. `oldest` is the time
+ * of the oldest list of peers that counts.
+ *
+ * The agents do not talk to each other, so two of them could see a healthy group and stop
+ * together. Slots prevent that. A stop begins only in its member's window, and the rest of the
+ * slot covers the stop and the difference between two clocks. So a member that has used its slot
+ * is down before the next one begins. A look that was asked for after that shows it, and an
+ * earlier look might not. */
 static enum group_reason judge_moment(const struct group_watch *group,
                                       const struct group_request *request,
                                       const struct census *census, struct instant oldest)
 {
+    assert((census->steady & census->awaited) == census->awaited);
+    assert(count_members(census->candidates & census->steady) >= group->terms.keep);
     int64_t fresh_ms = request->looked_after.ms;
     int64_t slot_began_ms = request->now.ms - measure_slot_age_ms(group, request->clock);
     if (!has_right_of_way(group, request, census)) {

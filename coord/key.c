@@ -9,6 +9,17 @@ static bool is_from_before_start(const struct key_own *own, struct key_signature
            signing_is_lower(own->state_at_start, signature.point);
 }
 
+/* Both mistakes are costly: a wrong yes kills a healthy validator's node, and a wrong no lets
+ * two nodes sign. So a yes needs proof, and doubt only delays a start (key_delays_start()).
+ *
+ * The proof is that a node writes its state before it sends a signature. If the state was read
+ * after the signature was seen, and is still lower, this node has not made it. Two cases are
+ * left out, since the file can lag in them: the heights that the running node has come to vote
+ * on, and the one height that a power cut can have taken from the file. Without any state, only
+ * a signature from a time in which the node was certainly down is proof.
+ *
+ * The state at the node's start is compared first. A running node soon raises its own state
+ * above a spare's signature, which would hide it. */
 bool key_is_foreign(const struct key_own *own, struct key_signature signature)
 {
     if (signature.time.ms <= own->settled_until.ms)
@@ -45,6 +56,10 @@ bool key_keeps_signing(const struct key_sight *sight, int64_t since_ms)
     return sight->is_signing_now && sight->signed_ms - since_ms > 2 * KEY_FIRST_WAIT_MS;
 }
 
+/* Force stands in for evidence that cannot be had, and never overrules evidence. So it counts
+ * only if no new blocks are seen after every source has answered or failed. The operator can be
+ * wrong about having stopped the spare; waiting for quiet blocks costs a few signatures, and his
+ * mistake would cost the stake. */
 enum key_release key_judge_release(const struct key_sight *sight, bool is_forced)
 {
     if (sight->has_twin)

@@ -1,4 +1,4 @@
-/* Decides each step in the life of a version, and each rollback (life.h). */
+/* Decides each step in the life of a version (life.h). */
 #include "coord/life.h"
 
 #include <assert.h>
@@ -147,8 +147,16 @@ static bool was_replaced_by_hand(const struct life *life, const struct life_sigh
     return !is_requested && !sight->is_version_installed && !sight->is_previous_installed;
 }
 
-/* A rollback is left out if it could lead back over an upgrade's height. Short of a switch there, one that has begun or that the
- * operator has asked for is carried out. So is one that only undoes a failed installation, for a version that the agent can name. */
+/* Decides whether the rollback that a turn asks for is carried out.
+ *
+ * Beyond an upgrade's height, the previous version cannot follow the chain, and its data would
+ * replace those that the new one has migrated. So after a switch there is no rollback (L2).
+ *
+ * A turn's version can also have taken the node over that height without a switch. The agent
+ * cannot rule that out once the upgrade was due and the version has run, so it begins no
+ * rollback of its own then. A version that has never started has crossed nothing, and is undone
+ * if the agent can name the previous one. A rollback that has begun is finished, since half of
+ * one leaves a mixture. One that the operator has asked for has passed life_judge_undo(). */
 static enum life_event judge_rollback(const struct life *life, const struct life_sight *sight)
 {
     bool is_automatic =
@@ -243,6 +251,7 @@ enum life_event life_judge_rest(const struct life *life, const struct life_sight
 static enum life_undo judge_way_back(const struct life *life, const struct life_sight *sight,
                                      const struct life_wish *wish)
 {
+    assert(life->stage != LIFE_RETURNING && !wish->is_at_upgrade);
     const struct way_back *way = &life->way_back;
     if (way->stage == WAY_BACK_CLOSED || way->era != sight->era || life->has_switched ||
         wish->is_obsolete)
@@ -300,6 +309,7 @@ static struct way_back describe_way_back(const struct life *life, const struct l
 /* Notes what the version on trial has replaced, as it stays. */
 static void keep_patch(struct life *life, const struct life_sight *sight)
 {
+    assert(life->stage == LIFE_ON_TRIAL || life->stage == LIFE_FINAL);
     bool is_upgrade = sight->has_reached_upgrade || sight->is_planned;
     const struct way_back way =
         describe_way_back(life, sight, is_upgrade ? WAY_BACK_CLOSED : WAY_BACK_OPEN);
@@ -319,6 +329,7 @@ static void note_seen(struct life *life, const struct life_sight *sight)
 /* Makes the version that was seen last the previous one. No backup was made of its data. */
 static void keep_own_version(struct life *life, const struct life_sight *sight)
 {
+    assert(life->stage == LIFE_PROVEN || life->stage == LIFE_ON_TRIAL);
     if (is_trial_known_by_content(life, sight) && !*sight->installed)
         snprintf(life->seen.name, sizeof life->seen.name, "%s", life->version);
     const struct life_sight before = {.installed = sight->installed,
@@ -336,6 +347,7 @@ static void keep_own_version(struct life *life, const struct life_sight *sight)
 /* Notes that the patch on trial is undone. A rollback gives up what is installed, unless that is the previous version already. */
 static void give_up_trial(struct life *life, const struct life_sight *sight)
 {
+    assert(life->stage == LIFE_ON_TRIAL);
     if (life_is_patch_on_trial(life, sight) && !is_way_back_on_trial(life) &&
         life->way_back.stage != WAY_BACK_RESTORING)
         life->way_back = describe_way_back(life, sight, WAY_BACK_USED);
@@ -354,6 +366,7 @@ static void take_way_back(struct life *life, const struct life_sight *sight)
 
 static void end_way_back(struct life *life, const struct life_sight *sight)
 {
+    assert(life->stage == LIFE_RETURNING);
     (void)sight;
     if (life->way_back.stage == WAY_BACK_RESTORING)
         life->way_back.stage = WAY_BACK_USED;
@@ -386,6 +399,7 @@ bool life_note_request(struct life *life, bool takes_way_back, bool has_target, 
 /* A plain restart of a version on trial leaves its name. */
 static void name_version(struct life *life, const struct life_sight *sight)
 {
+    assert(life->stage != LIFE_FINAL);
     if (*sight->target || life->stage != LIFE_ON_TRIAL)
         snprintf(life->version, sizeof life->version, "%s", sight->target);
     if (!life_keeps_previous(life))
@@ -397,6 +411,7 @@ static void name_version(struct life *life, const struct life_sight *sight)
 /* The operator's commands lead back to the version of a switch only once they have installed a different one. */
 static void note_installed(struct life *life, const struct life_sight *sight)
 {
+    assert(life->stage == LIFE_ON_TRIAL);
     if (*life->version && !sight->is_version_of_switch)
         life->has_switched = false;
 }

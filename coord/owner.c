@@ -32,6 +32,7 @@ const char *owner_name_step(enum owner_step step)
 {
     static const char *const names[OWNER_STEP_COUNT] = {
         "none", "stop", "put data", "install", "build", "restore", "write setting", "start"};
+    assert((unsigned)step < OWNER_STEP_COUNT);
     return names[step];
 }
 
@@ -51,6 +52,7 @@ enum coord_step_kind owner_get_asked_step(enum owner_goal goal)
                                                            [WANT_INSTALL] = STEP_REINIT,
                                                            [WANT_START] = STEP_START,
                                                            [WANT_RESTORE] = STEP_RESTORE};
+    assert((unsigned)goal < WANT_COUNT);
     return steps[goal];
 }
 
@@ -60,6 +62,7 @@ enum coord_step_kind owner_get_driver_step(enum owner_step step)
                                                                  [OWNER_INSTALL] = STEP_REINIT,
                                                                  [OWNER_RESTORE] = STEP_RESTORE,
                                                                  [OWNER_START] = STEP_START};
+    assert((unsigned)step < OWNER_STEP_COUNT);
     return steps[step];
 }
 
@@ -88,6 +91,7 @@ bool owner_covers_routine(const struct owner_sight *sight, enum owner_routine ro
 
 void owner_ask(struct owner_record *record, enum owner_cause cause, enum owner_goal goal)
 {
+    assert((unsigned)cause < CAUSE_COUNT && (unsigned)goal < WANT_COUNT);
     /* A turn that starts again, as when blocks can be read again, repeats its question. */
     const struct owner_change *doing = &record->doing;
     bool is_repeated = cause == CAUSE_TURN && doing->cause == CAUSE_TURN && doing->goal == goal &&
@@ -102,6 +106,7 @@ void owner_ask(struct owner_record *record, enum owner_cause cause, enum owner_g
 static uint32_t list_attempt_steps(const struct owner_record *record,
                                    const struct owner_sight *sight, enum owner_goal goal)
 {
+    assert(goal == WANT_BUILD || goal == WANT_LAUNCH);
     uint32_t stop = record->is_stopped ? 0 : BIT(OWNER_STOP);
     uint32_t install = sight->has_attempts_version ? 0 : BIT(OWNER_INSTALL);
     if (goal == WANT_BUILD)
@@ -129,6 +134,7 @@ static uint32_t list_steps(const struct owner_record *record, const struct owner
 /* Returns what the present step of an upgrade means for the life of the version. */
 static enum life_event find_upgrade_event(const struct owner_change *doing)
 {
+    assert(owner_is_upgrade(doing));
     if (doing->step == OWNER_INSTALL)
         return doing->cause == CAUSE_HEIGHT ? LIFE_SWITCH : LIFE_LAUNCH;
     bool is_switch = doing->step == OWNER_STOP && doing->cause == CAUSE_HEIGHT;
@@ -138,6 +144,7 @@ static enum life_event find_upgrade_event(const struct owner_change *doing)
 static struct owner_action begin_next_step(struct owner_record *record, enum owner_reason reason)
 {
     struct owner_change *doing = &record->doing;
+    assert(doing->cause != CAUSE_NONE && doing->step == OWNER_NO_STEP);
     assert(doing->steps_left != 0);
     doing->step = OWNER_STOP;
     while (!(doing->steps_left & BIT(doing->step)))
@@ -163,6 +170,8 @@ static enum owner_reason get_reason(enum owner_cause cause)
 static struct owner_action begin_change(struct owner_record *record,
                                         const struct owner_sight *sight, enum owner_cause cause)
 {
+    assert(record->doing.cause == CAUSE_NONE);
+    assert(record->wanted[cause] != WANT_NOTHING);
     enum owner_goal goal = record->wanted[cause];
     record->wanted[cause] = WANT_NOTHING;
     record->doing = (struct owner_change){.cause = cause, .goal = goal};
@@ -178,6 +187,7 @@ static struct owner_action begin_change(struct owner_record *record,
 static struct owner_action begin_restart(struct owner_record *record,
                                          const struct owner_sight *sight, enum owner_cause cause)
 {
+    assert(cause == CAUSE_RESTART || cause == CAUSE_SETTING);
     record->owes_start = true;
     record->failed_starts = 0;
     return begin_change(record, sight, cause);
@@ -285,6 +295,7 @@ static bool is_turn_outdated(const struct owner_record *record, const struct own
 static struct owner_action restart_stuck_node(struct owner_record *record,
                                               const struct owner_sight *sight)
 {
+    assert(!sight->is_in_maintenance && !sight->is_turn_away);
     enum owner_goal goal = sight->runs ? WANT_STOP : WANT_START;
     record->owes_start = true;
     record->doing =
@@ -298,6 +309,7 @@ static struct owner_action restart_stuck_node(struct owner_record *record,
 static struct owner_action decide_without_goal(struct owner_record *record,
                                                const struct owner_sight *sight)
 {
+    assert(record->doing.cause == CAUSE_NONE);
     bool is_taken =
         sight->is_in_maintenance || (sight->is_turn_away && sight->turn_step != STEP_START);
     bool has_failed = record->failed_starts > 0;
@@ -316,9 +328,15 @@ static struct owner_action decide_without_goal(struct owner_record *record,
                                : (struct owner_action){OWNER_KEEP_UP, BECAUSE_NOTHING_IS_ASKED};
 }
 
+/* Chooses among the goals while no attempt has the node.
+ *
+ * Requests of an earlier era end first, or a patch for the old version could be installed over
+ * an upgrade. The height comes next, since the node cannot follow the chain without that
+ * version, and a restart or a turn would only bring the old one up again. */
 static struct owner_action decide_on_running_chain(struct owner_record *record,
                                                    const struct owner_sight *sight)
 {
+    assert(sight->ladder == OWNER_LADDER_AWAY);
     const enum owner_goal *wanted = record->wanted;
     if (has_outdated_request(record, sight) && sight->is_turn_running)
         return (struct owner_action){OWNER_END_REQUESTS, BECAUSE_ERA_HAS_ENDED};
@@ -335,6 +353,13 @@ static struct owner_action decide_on_running_chain(struct owner_record *record,
 
 /* --- all rules, in their order --- */
 
+/* Returns the action of the first rule that applies.
+ *
+ * Only the kill comes before a step in progress, since any further vote can be a double
+ * signature. All else waits for the step to end, so two steps never work on the node's files at
+ * once. A change that has begun then gets its next step before a new one can begin, so that
+ * nothing starts the node between its stop and its installation. The ladder alone can cut in
+ * there: the chain that the change was meant for has halted. */
 static struct owner_action apply_rules(struct owner_record *record, const struct owner_sight *sight)
 {
     enum owner_cause cause = record->doing.cause;
@@ -361,6 +386,7 @@ struct owner_action owner_decide(struct owner_record *record, const struct owner
         record->wanted[CAUSE_TURN] = WANT_NOTHING; /* the turn has dropped that step since */
     record->is_lent &= sight->is_in_maintenance;
     const struct owner_action action = apply_rules(record, sight);
+    assert(action.verb != OWNER_KEEP_UP || !sight->is_in_maintenance);
     if (!record->owes_start)
         record->failed_starts = 0;
     if (action.verb != OWNER_END_REQUESTS && action.verb != OWNER_KILL)

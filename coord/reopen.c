@@ -29,6 +29,7 @@ struct height reopen_slot(struct height proof, struct height head)
 static struct reopen_turn group_starting_at(const struct reopen_member *members, uint32_t count,
                                             int64_t total, uint32_t first)
 {
+    assert(first < count);
     struct reopen_turn group = {first, first + 1};
     int64_t power = members[first].power;
     while (group.end < count && power + members[group.end].power <= total / GROUPS)

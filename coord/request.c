@@ -1,6 +1,7 @@
 /* Keeps the owner and the outcome of each request (request.h). */
 #include "coord/request.h"
 
+#include <assert.h>
 #include <string.h>
 
 static bool has_ended(const struct request *request)
@@ -29,6 +30,7 @@ static bool is_outdated(const struct requests *requests, const struct request *r
 
 static void set_stage(struct requests *requests, struct request *request, enum request_stage stage)
 {
+    assert(stage == REQUEST_WAITING || !has_ended(request)); /* R5 */
     request->stage = stage;
     requests->has_changed = true;
 }
@@ -36,6 +38,7 @@ static void set_stage(struct requests *requests, struct request *request, enum r
 /* Moves the requests that wait for a turn, or those that need none, to `stage`. */
 static void move_waiting(struct requests *requests, bool needs_turn, enum request_stage stage)
 {
+    assert(stage != REQUEST_WAITING);
     for (uint32_t i = 0; i < requests->count; i++) {
         struct request *request = &requests->list[i];
         if (request->stage == REQUEST_WAITING && request->needs_turn == needs_turn)
@@ -47,6 +50,7 @@ static void move_waiting(struct requests *requests, bool needs_turn, enum reques
 static void replace_other_versions(struct requests *requests, enum request_stage stage,
                                    const char *version)
 {
+    assert(stage == REQUEST_WAITING || stage == REQUEST_CARRIED_OUT);
     for (uint32_t i = 0; i < requests->count; i++) {
         struct request *request = &requests->list[i];
         if (request->stage == stage && request->needs_turn && request->kind != REQUEST_RESTART &&
@@ -86,6 +90,7 @@ uint64_t requests_accept(struct requests *requests, const struct request *wanted
         latest_id = known->id;
     }
     make_room(requests);
+    assert(requests->count < REQUESTS_MAX);
     struct request *added = &requests->list[requests->count++];
     *added = *wanted;
     added->id = latest_id + 1;
@@ -214,6 +219,7 @@ static void carry_out_turn(struct requests *requests)
 /* Ends the requests whose work a rollback undoes. */
 static void end_rolled_back(struct requests *requests, enum request_stage outcome)
 {
+    assert(outcome == REQUEST_CANCELLED || outcome == REQUEST_FAILED);
     for (uint32_t i = 0; i < requests->count; i++) {
         struct request *request = &requests->list[i];
         if (request->stage == REQUEST_CARRIED_OUT &&

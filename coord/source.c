@@ -40,6 +40,10 @@ static bool has_level_source(const struct sources *all, uint32_t source)
     return false;
 }
 
+/* An old block has two explanations: the chain has halted, or this source is stuck. One source
+ * cannot tell them apart, and taking a stuck one's word would excuse a validator that is missing
+ * blocks. So an old block counts only if a second source has stopped at about the same time, and
+ * none has got further. */
 bool source_is_witness(const struct sources *all, uint32_t source)
 {
     assert(source < all->count);

@@ -11,7 +11,16 @@ bool signing_is_lower(struct signing_point one, struct signing_point other)
 }
 
 /* Decides what a start must do about a signing state that is lower than the agent's copy, by the
- * table in start.h. */
+ * table in start.h.
+ *
+ * A node refuses to sign below its state, so the copy is safe to put back unless the node has
+ * signed more than the copy says, at a height on which it could vote again. A copy that was read
+ * after the last exit leaves nothing out. And if the chain has passed all that the node can have
+ * signed, no vote at those heights is asked for any more. Without one of these two facts, only
+ * the operator can know.
+ *
+ * A halt is looked at before them, because validators can agree to reset their files then. The
+ * copy would keep this one out of the rounds that are to end the halt. */
 static enum start_answer judge_signing_state(const struct signing_facts *signing)
 {
     if (!signing->is_guarded || !signing_is_lower(signing->file, signing->copy))
@@ -25,6 +34,9 @@ static enum start_answer judge_signing_state(const struct signing_facts *signing
     return START_NOT_BELOW_COPY;
 }
 
+/* Each reason bars the start by itself, so their order only chooses the one that the operator is
+ * told. The two delays come last: they promise a start without anyone's help, which is true only
+ * if nothing else bars it. */
 enum start_answer start_decide(const struct start_facts *facts)
 {
     if (facts->is_in_maintenance)

@@ -2,6 +2,8 @@
  * validator's own part is taken from its memory, because the roll might not have heard it yet. */
 #include "coord/upgrade_internal.h"
 
+#include <assert.h>
+
 struct ladder_rung ladder_rung(enum ladder_kind kind, struct height last, uint32_t trial,
                                uint32_t attempt)
 {
@@ -61,6 +63,11 @@ bool ladder_is_follower(const struct ladder *l)
            m->own[1].height.n == 0;
 }
 
+/* A certificate lets every node give up the attempt, so it must never exist next to the block
+ * that proves the attempt. Each needs more than two thirds of the power, so more than a third
+ * would have to take part in both. But an honest validator whose statement is in the first
+ * certificate has stopped its node without signing that block. So both can exist only if more
+ * than a third lie, which consensus itself does not survive (UPGRADE.md, "Why never both"). */
 bool rules_certificate(const struct attempt_step *c, uint32_t attempt)
 {
     if (ladder_is_follower(c->l))
@@ -86,7 +93,10 @@ bool rules_called(struct attempt_step *c)
 }
 
 /* Returns whether other validators with more than a third of the power have seen this block of
- * the attempt. They must report this genesis, unless it is NULL. */
+ * the attempt. They must report this genesis, unless it is NULL.
+ *
+ * Liars hold less than a third, so at least one honest validator is among them, and the block
+ * exists. */
 static bool is_seen_by_third(const struct attempt_step *c, uint32_t attempt, struct height height,
                              const uint8_t *genesis)
 {
@@ -158,6 +168,7 @@ void rules_count_agents(struct attempt_step *c)
 
 enum rules_accord rules_accord(const struct attempt_step *c, enum roll_ask ask)
 {
+    assert(ask == ROLL_LAST || ask == ROLL_GENESIS);
     const struct ladder_memory *m = c->m;
     struct roll_question same = question_to_others(c, ask);
     same.hash = ask == ROLL_LAST ? m->last_hash : m->genesis;

@@ -1,6 +1,8 @@
 /* Collects the evidence about a version on trial, and judges it; verdict.h has the rules. */
 #include "coord/verdict.h"
 
+#include <assert.h>
+
 #define SYNC_SLACK_MS 15000      /* a node that is out of sync for less has stayed in sync */
 #define MIGRATION_PAUSE_MS 30000 /* a migration can rest for so long */
 #define STUCK_MS 20000    /* after a failure, a node that stays behind for so long is stuck */
@@ -9,6 +11,8 @@
 #define MUTE_BLOCKS 3     /* one to sign, one that carries the signature, and time to read that */
 #define FAILING_BLOCKS 24 /* fewer do not show a share */
 
+/* The other half is left for the rollback: the previous version has to be restored, start and
+ * catch up, and misses blocks all that time. */
 uint64_t verdict_budget(uint64_t forgiven, bool previous_works)
 {
     return previous_works && forgiven != VERDICT_NO_BUDGET ? forgiven / 2 : VERDICT_NO_BUDGET;
@@ -30,6 +34,12 @@ void verdict_count_block(struct verdict_account *account, struct verdict_evidenc
         evidence->longest_run = evidence->run;
 }
 
+/* Unseen blocks count as missed, because a version that keeps the node down also keeps the agent
+ * from reading blocks. Waiting to see them would mean waiting until the validator is jailed.
+ *
+ * The other conditions name the cases in which a rollback would save nothing. A validator that
+ * is out of the set, or on a halted chain, misses no blocks. One that has signed the latest
+ * block has stopped missing them, and a rollback would only add another outage. */
 bool verdict_is_over_budget(const struct verdict_account *account,
                             const struct verdict_evidence *evidence,
                             const struct verdict_sight *sight)
@@ -103,11 +113,13 @@ static void note_sync(struct verdict_evidence *evidence, const struct verdict_si
 /* Returns whether signatures / blocks is at least `part` of `share`. */
 static bool reaches_share(uint32_t share, uint64_t signatures, uint64_t blocks, uint32_t part)
 {
+    assert(part <= VERDICT_ALL);
     return signatures * VERDICT_ALL * VERDICT_ALL >= blocks * share * part;
 }
 
 static uint64_t count_steady_blocks(const struct verdict_evidence *evidence)
 {
+    assert(evidence->longest_run <= evidence->misses);
     return evidence->signatures + evidence->misses - evidence->longest_run;
 }
 
@@ -178,6 +190,7 @@ static bool has_signed_enough(const struct verdict_account *account,
                               const struct verdict_evidence *evidence,
                               const struct verdict_sight *sight)
 {
+    assert(evidence->counting.ms != 0);
     if (!sight->is_in_set)
         return true;
     if (!evidence->has_signed_last || (evidence->signatures == 0 && !sight->others_sign))
@@ -189,6 +202,10 @@ static bool has_signed_enough(const struct verdict_account *account,
                          evidence->signatures + evidence->misses, PASSING_SHARE);
 }
 
+/* A pass ends the automatic rollback, so time alone never brings it about: the node has to be in
+ * sync at this very look, and for the whole period before. A share of signatures between
+ * FAILING_SHARE and PASSING_SHARE proves neither outcome, and is counted afresh. The validator
+ * stays protected meanwhile, since the budget is not counted afresh. */
 enum verdict verdict_judge(const struct verdict_account *account, struct verdict_evidence *evidence,
                            const struct verdict_sight *sight)
 {
