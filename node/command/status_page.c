@@ -66,8 +66,8 @@ static const char *format_moment(const json_t *status_json, const char *time, ch
     return text;
 }
 
-/* Returns the plain words for a value of the JSON, from pairs of value and words that end with NULL.
- * A value that is not among them stays as it is. */
+/* Returns the plain words for a value of the JSON, from pairs of value and words that end with
+ * NULL. A value that is not among them stays as it is. */
 static const char *translate_value(const char *value, const char *const *pairs)
 {
     for (; *pairs; pairs += 2)
@@ -148,7 +148,8 @@ static void print_past_concerns(FILE *out, const json_t *status_json)
     }
 }
 
-/* Returns whether each clause of `part` is in the text, which can have them in a different order. */
+/* Returns whether each clause of `part` is in the text, which can have them in a different
+ * order. */
 static bool has_all_clauses(const char *text, const char *part)
 {
     char clause[LINE_MAX_BYTES];
@@ -181,7 +182,8 @@ static bool has_concern_about(const json_t *status_json, const char *about)
     return false;
 }
 
-/* Prints `object[key]` as a labeled line, unless a problem or the reason for the state has said it. */
+/* Prints `object[key]` as a labeled line, unless a problem or the reason for the state has said
+ * it. */
 static void print_field_once(FILE *out, const char *label, const json_t *status_json,
                              const json_t *object, const char *key)
 {
@@ -199,8 +201,8 @@ static void print_queue_position(FILE *out, const json_t *status_json)
 {
     const json_t *draw = json_object_get(status_json, "draw");
     int64_t place = in_number(status_json, "place");
-    if (place > 0 && json_is_object(draw) &&
-        !json_object_get(status_json, "open_draw")) /* for an open draw it is in the reason */
+    /* for an open draw it is in the reason */
+    if (place > 0 && json_is_object(draw) && !json_object_get(status_json, "open_draw"))
         print_labeled_line(out, "place", "%" PRId64 " of %" PRId64 " in the queue%s", place,
                            in_number(draw, "candidates"),
                            in_bool(status_json, "permit") ? ", with a permit" : "");
@@ -361,7 +363,8 @@ static void print_upgrade(FILE *out, const json_t *status_json)
     const char *time = in_text(plan, "upgrade_time"); /* these strings sort by time */
     const char *detail = strstr(in_text(upgrade, "text"), ": ");
     const char *due = "";
-    /* On a Cosmos SDK chain the agent has no account, and does not know how the validator has voted. */
+    /* On a Cosmos SDK chain the agent has no account, and does not know how the validator has
+     * voted. */
     bool has_vote =
         !is_follower(status_json) && !json_is_null(json_object_get(status_json, "account"));
     if (*time)
@@ -391,7 +394,8 @@ static void print_upgrade(FILE *out, const json_t *status_json)
 static void print_chain(FILE *out, const json_t *status_json)
 {
     char time[MOMENT_MAX], pace[64] = "none since";
-    /* The latest blocks still count this validator as live for a moment after its node has stopped. */
+    /* The latest blocks still count this validator as live for a moment after its node has
+     * stopped. */
     bool is_outdated = in_bool(status_json, "signing") && is_node_down(status_json);
     bool still = in_bool(status_json, "still"); /* no blocks, so later outages do not show */
     if (!json_is_integer(json_object_get(status_json, "head")))
@@ -443,8 +447,8 @@ static void print_chain_draw(FILE *out, const json_t *status_json)
 
 /* --- this node and the other agents --- */
 
-/* Returns the node's health in plain words. Where the driver has not seen the node come up, an answer
- * of its RPC says more than the driver's doubt. */
+/* Returns the node's health in plain words. Where the driver has not seen the node come up, an
+ * answer of its RPC says more than the driver's doubt. */
 static const char *describe_health(const json_t *status_json)
 {
     static const char *const silent[] = {"starting", "not up yet", "unknown", "not known to be up",
@@ -524,7 +528,8 @@ static void format_validator_name(const json_t *v, char *text, size_t size)
     snprintf(text, size, "%s", get_validator_name(v, address));
 }
 
-/* Prints how many members of the node's group are healthy, and a line for each that is not, unless `why` has said that. */
+/* Prints how many members of the node's group are healthy, and a line for each that is not, unless
+ * `why` has said that. */
 static void print_group(FILE *out, const json_t *group, const char *why)
 {
     const json_t *members = json_object_get(group, "members"), *member;
@@ -544,9 +549,9 @@ static void print_group(FILE *out, const json_t *group, const char *why)
                 in_bool(member, "me") ? ", this node," : "", in_text(member, "text"));
     }
     if (in_bool(group, "versions_alike"))
-        print_labeled_line(
-            out, "",
-            "the new version cannot be told from the old one over RPC, so a rollback on another member can go unnoticed");
+        print_labeled_line(out, "",
+                           "the new version cannot be told from the old one over RPC, "
+                           "so a rollback on another member can go unnoticed");
 }
 
 /* Returns whether gossip explains something: the agents wait for each other in a halt, their news

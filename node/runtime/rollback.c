@@ -29,8 +29,8 @@
 #define SAVED_SETTINGS "previous-settings"
 #define UPKEEP_MS 60000
 #define SIGNER_MS 500
-#define PATCH_PROVEN_MS                                                                            \
-    60000 /* for a patch that came without a turn, before it replaces the copy */
+/* for a patch that came without a turn, before it replaces the copy */
+#define PATCH_PROVEN_MS 60000
 
 struct rollback {
     struct runtime *runtime;
@@ -143,8 +143,8 @@ bool runtime_makes_backups(const struct runtime *runtime)
     return there && backup_count(runtime->config.settings, &count, NULL) && count > 0;
 }
 
-/* Returns whether the installed version's folder differs from the copy that the agent has saved. An upgrade's binary that is replaced
- * after its height is no patch: nothing returns from there. */
+/* Returns whether the installed version's folder differs from the copy that the agent has saved. An
+ * upgrade's binary that is replaced after its height is no patch: nothing returns from there. */
 static bool is_patched(const struct runtime *runtime)
 {
     struct cosmovisor tree;
@@ -158,7 +158,8 @@ bool runtime_leads_back(const struct runtime *runtime)
            (strcmp(runtime->previous, runtime_installed(runtime)) != 0 || is_patched(runtime));
 }
 
-/* With cosmovisor's tree, the target's binary has to exist, or for "" and the current version, its files must have been replaced in place. */
+/* With cosmovisor's tree, the target's binary has to exist, or for "" and the current version, its
+ * files must have been replaced in place. */
 bool runtime_changes_version(const struct runtime *runtime, const char *target)
 {
     struct cosmovisor tree;
@@ -214,7 +215,8 @@ static void tidy_backups(struct rollback *rollback, enum backup_sacrifice sacrif
 }
 
 /* Removes a backup if the node's disk is full, since the node would stop otherwise. The one from
- * before an unproven upgrade stays: a migration that has filled the disk can have ruined the data. */
+ * before an unproven upgrade stays: a migration that has filled the disk can have ruined the
+ * data. */
 static void make_room(struct rollback *rollback)
 {
     char data[PLACE_MAX];
@@ -267,7 +269,8 @@ static void refresh_version_copy(struct rollback *rollback)
         version_copy_remove_for_trial(&tree);
 }
 
-/* Starts saving a copy of the folder of the version on trial, since it can be patched before it has passed. */
+/* Starts saving a copy of the folder of the version on trial, since it can be patched before it has
+ * passed. */
 static void copy_version_on_trial(struct rollback *rollback)
 {
     const struct backup_run_config config = describe_run(rollback, NULL);
@@ -296,7 +299,8 @@ static void on_upkeep(void *owner)
     make_room(rollback);
 }
 
-/* Copies the operator's change of the remote signer into the saved settings, so that a rollback keeps it. */
+/* Copies the operator's change of the remote signer into the saved settings, so that a rollback
+ * keeps it. */
 static void follow_signer(struct rollback *rollback)
 {
     const char *home = get_home(rollback);
@@ -334,7 +338,8 @@ void rollback_idle(struct rollback *rollback, bool idle)
     rollback->was_on_trial = is_on_trial(rollback);
 }
 
-/* Continues with the driver's check of the target if a backup can be made. Otherwise the check fails. */
+/* Continues with the driver's check of the target if a backup can be made. Otherwise the check
+ * fails. */
 static void on_backup_checked(void *owner, bool ok, const char *text)
 {
     struct runtime *runtime = ((struct rollback *)owner)->runtime;
@@ -344,7 +349,8 @@ static void on_backup_checked(void *owner, bool ok, const char *text)
         runtime_checked(runtime, false, RUNTIME_NO_BACKUP, text);
 }
 
-/* A plain restart is never refused for want of a backup, even if the version's folder has changed. */
+/* A plain restart is never refused for want of a backup, even if the version's folder has
+ * changed. */
 void rollback_check(struct rollback *rollback)
 {
     const struct backup_run_config config = describe_run(rollback, on_backup_checked);
@@ -390,7 +396,8 @@ static void append_to_summary(struct rollback *rollback, const char *prefix, con
 }
 
 /* Returns whether the present step installs a different version, before which settings or data must
- * be backed up. That excludes a rollback, and a further version for one upgrade. An attempt keeps the data itself. */
+ * be backed up. That excludes a rollback, and a further version for one upgrade. An attempt keeps
+ * the data itself. */
 static bool must_back_up(const struct rollback *rollback)
 {
     const struct runtime_job *job = rollback->job;
@@ -403,7 +410,8 @@ static bool must_back_up(const struct rollback *rollback)
            (keeps_settings || runtime_makes_backups(rollback->runtime));
 }
 
-/* Continues with the driver's step after the backup, or fails the step if a required backup could not be made. */
+/* Continues with the driver's step after the backup, or fails the step if a required backup could
+ * not be made. */
 static void on_copied(void *owner, bool ok, const char *text)
 {
     struct rollback *rollback = owner;
@@ -440,8 +448,8 @@ static void back_up_then_continue(struct rollback *rollback)
     config.saved_settings =
         facts->at_height && !rollback->job->upgrade ? NULL : rollback->saved_settings;
     config.node = (struct backup_node){.height = facts->shown, .health = facts->health};
-    if (rollback->runtime->driver->takes_image &&
-        facts->life->stage != LIFE_RETURNING) /* or the data are its predecessor's */
+    /* or the data are its predecessor's */
+    if (rollback->runtime->driver->takes_image && facts->life->stage != LIFE_RETURNING)
         snprintf(config.node.version, sizeof config.node.version, "%s",
                  runtime_version(rollback->runtime));
     config.precedes_patch = true;
@@ -536,9 +544,10 @@ static void restore_then_continue(struct rollback *rollback)
 
 /* --- steps --- */
 
-/* Returns whether the node must be stopped before files are copied or restored. A restore always stops it if the home is known, so that
- * the signing state is checked between the stop and the start. Commands do not tell that a boot has started the node since its stop,
- * but its databases do, unless this is the agent's first step and the node is still opening them. A boot that was the
+/* Returns whether the node must be stopped before files are copied or restored. A restore always
+ * stops it if the home is known, so that the signing state is checked between the stop and the
+ * start. Commands do not tell that a boot has started the node since its stop, but its databases
+ * do, unless this is the agent's first step and the node is still opening them. A boot that was the
  * installation itself leaves nothing to copy. */
 static bool has_to_stop_first(const struct rollback *rollback, bool is_first_step)
 {
@@ -553,7 +562,8 @@ static bool has_to_stop_first(const struct rollback *rollback, bool is_first_ste
     return runs && (must_restore(rollback) || must_back_up(rollback));
 }
 
-/* Returns whether the stop before an installation has found no node, at which many commands fail. */
+/* Returns whether the stop before an installation has found no node, at which many commands
+ * fail. */
 static bool was_nothing_to_stop(const struct rollback *rollback)
 {
     return rollback->runtime->driver->runs_commands && rollback->job->step != STEP_RESTORE &&
@@ -613,8 +623,9 @@ static bool is_hook_set(const struct rollback *rollback, enum setting hook)
     return hook != SETTING_COUNT && settings_given(rollback->config->settings, hook);
 }
 
-/* A binary's `pre-upgrade` changes the settings. The operator's commands and hooks can write anywhere, so the likely disks are synced
- * whole. The step has succeeded already, so a failure is only reported. */
+/* A binary's `pre-upgrade` changes the settings. The operator's commands and hooks can write
+ * anywhere, so the likely disks are synced whole. The step has succeeded already, so a failure is
+ * only reported. */
 void rollback_sync_step(const struct rollback *rollback, enum coord_step_kind step)
 {
     const char *home = get_home(rollback);
@@ -637,7 +648,8 @@ void rollback_sync_step(const struct rollback *rollback, enum coord_step_kind st
 
 /* --- creation and destruction --- */
 
-/* Finishes an interrupted restore. If that fails, the start of the node is refused with the reason. */
+/* Finishes an interrupted restore. If that fails, the start of the node is refused with the
+ * reason. */
 static void settle_restore(const struct rollback *rollback)
 {
     struct backup backup;

@@ -1,4 +1,5 @@
-/* Finds the concerns about this validator: its membership in the set, its signatures, and its turn. */
+/* Finds the concerns about this validator: its membership in the set, its signatures, and its
+ * turn. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -98,8 +99,8 @@ static void report_not_signing(const struct agent *agent, enum message_kind kind
              format_clock_time(concern->since_ms, time), why.text);
 }
 
-/* Returns whether the validator has paused itself for a turn that is not over yet. A maintenance that
- * has outlasted its chain has no pause on this one. */
+/* Returns whether the validator has paused itself for a turn that is not over yet. A maintenance
+ * that has outlasted its chain has no pause on this one. */
 static bool is_paused_for_turn(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
@@ -257,8 +258,9 @@ bool concerns_lack_funds_for_return(const struct agent *agent, struct advice *ad
 }
 
 /* Reports a validator that misses blocks because its maintenance began while the chain had halted.
- * No pause transaction was possible then, so it is still in the set when blocks come again. So is one
- * that had to be unpaused for an upgrade, or that could get no turn as its node signed nothing or failed to start. */
+ * No pause transaction was possible then, so it is still in the set when blocks come again. So is
+ * one that had to be unpaused for an upgrade, or that could get no turn as its node signed nothing
+ * or failed to start. */
 static void check_maintenance_without_pause(const struct agent *agent, struct concerns *all)
 {
     const struct coord_memory *m = &agent->core.memory;
@@ -284,14 +286,15 @@ static void report_slow_migration(const struct agent *agent, struct concerns *al
         agent,
         concern_add(
             all, MESSAGE_AWAY, MESSAGE_CRITICAL, "", 0,
-            "its new version is still migrating the data, and the validator has missed half of the blocks that the "
-            "chain forgives: there is no backup to return to, so it is left alone; %s",
+            "its new version is still migrating the data, and the validator has missed half "
+            "of the blocks that the chain forgives: there is no backup to return to, so it "
+            "is left alone; %s",
             log.text),
         log.remedy);
 }
 
-/* Returns whether the missed blocks can still be those of the turn's own downtime. A node that is the
- * only source shows them when it is back, and the core sees them once all are read. */
+/* Returns whether the missed blocks can still be those of the turn's own downtime. A node that is
+ * the only source shows them when it is back, and the core sees them once all are read. */
 static bool is_first_signature_awaited(const struct agent *agent)
 {
     const struct coord *core = &agent->core;
@@ -386,8 +389,9 @@ static bool is_known_to_sign(const struct agent *agent)
              agent_get_own_node(agent)->latest.n >= view_head(agent_view(agent)).n);
 }
 
-/* Returns how urgent it is that the validator is out of the set. A chain such as the Cosmos Hub bonds
- * more validators than take part in its consensus. For those that is news for a while, and no fault. */
+/* Returns how urgent it is that the validator is out of the set. A chain such as the Cosmos Hub
+ * bonds more validators than take part in its consensus. For those that is news for a while, and no
+ * fault. */
 static enum message_level rate_absence_from_set(const struct agent *agent)
 {
     const struct chain_patience *patience = &agent_facts(agent)->patience;

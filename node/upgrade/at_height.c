@@ -75,8 +75,9 @@ static bool do_data_need_switch(const struct agent *agent)
            (agent->upgrade->at_height.is_supervised && is_committed);
 }
 
-/* Returns what has become of a switch that is unfinished. With the driver `process`, the link `current` and the node's data tell.
- * Otherwise the node is past it if someone else has upgraded it; one that halt-height stops can execute that block with the old version. */
+/* Returns what has become of a switch that is unfinished. With the driver `process`, the link
+ * `current` and the node's data tell. Otherwise the node is past it if someone else has upgraded
+ * it; one that halt-height stops can execute that block with the old version. */
 static enum life_event judge_unfinished_switch(const struct agent *agent)
 {
     const struct life *life = &agent->owner.life;
@@ -94,8 +95,8 @@ static enum life_event judge_unfinished_switch(const struct agent *agent)
     return life->owed == STEP_REINIT ? LIFE_UPGRADE_IS_FOUND : LIFE_UPGRADE_IS_OVER;
 }
 
-/* Returns whether an earlier version that the operator has forced has halted for the upgrade again. Only a version that lacks the
- * upgrade writes upgrade-info.json. */
+/* Returns whether an earlier version that the operator has forced has halted for the upgrade again.
+ * Only a version that lacks the upgrade writes upgrade-info.json. */
 static bool has_halted_again(const struct agent *agent)
 {
     const struct height_facts *facts = &agent->upgrade->at_height.facts;
@@ -107,8 +108,8 @@ static bool has_halted_again(const struct agent *agent)
            versions_read_asked_ns(agent) > agent->owner.life.past_ns;
 }
 
-/* Has the upgrade's own version installed again, if it was replaced by a whole one, or an earlier one has halted for it. An earlier
- * one that works is left alone until then. */
+/* Has the upgrade's own version installed again, if it was replaced by a whole one, or an earlier
+ * one has halted for it. An earlier one that works is left alone until then. */
 static void renew_version(struct agent *agent)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
@@ -147,8 +148,9 @@ static void log_end_of_upgrade(struct agent *agent, bool is_skipped)
         agent_say(agent, LEVEL_INFO, "upgrade %.60s has succeeded: %s", name, proof);
 }
 
-/* Ends the stage LIFE_FINAL once its version works. Until then it keeps at_height->failure current, and watches the version's file.
- * The previous binary can run past an agreed height, but not past a voted one. */
+/* Ends the stage LIFE_FINAL once its version works. Until then it keeps at_height->failure current,
+ * and watches the version's file. The previous binary can run past an agreed height, but not past a
+ * voted one. */
 static void follow_new_version(struct agent *agent)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
@@ -179,7 +181,8 @@ static void follow_new_version(struct agent *agent)
         (void)fault_set(&at_height->failure, "%.300s", failure ? failure : "");
 }
 
-/* Brings the record up to date with the node. One that was stopped for a switch that is dropped is started as it is. */
+/* Brings the record up to date with the node. One that was stopped for a switch that is dropped is
+ * started as it is. */
 static void follow_life(struct agent *agent)
 {
     const struct life *life = &agent->owner.life;
@@ -282,10 +285,9 @@ static void remember_early_upgrade_info(struct upgrade_at_height *at_height)
     facts->by_hand = at_height->by_hand > 0;
 }
 
-/* Sets facts->halted and node.halted if the operator's halt-height or halt-time has stopped the node. Sets
- * at_height->is_stuck if a new binary hangs, or if those settings were removed
- * while the node answers: it reads them only at its start. One that has exited is started by its
- * driver. */
+/* Sets facts->halted and node.halted if the operator's halt-height or halt-time has stopped the
+ * node. Sets at_height->is_stuck if a new binary hangs, or if those settings were removed while the
+ * node answers: it reads them only at its start. One that has exited is started by its driver. */
 static void check_halt_settings(struct agent *agent, bool ours)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
@@ -346,7 +348,8 @@ static void find_upgrade_in_log(struct agent *agent)
               plan.name);
 }
 
-/* Returns the upgrade that comes next: of the chain, of a file written by hand, or an agreed one. */
+/* Returns the upgrade that comes next: of the chain, of a file written by hand, or an agreed
+ * one. */
 static struct height_plan find_next_plan(const struct agent *agent)
 {
     const struct height_facts *facts = &agent->upgrade->at_height.facts;
@@ -475,8 +478,8 @@ static void note_needed_upgrade(struct agent *agent)
                   facts->planned.height, facts->planned.name);
 }
 
-/* Makes sure that upgrade-info.json names the plan, and is synced: the new version and cosmovisor read it at each of their starts (H3).
- * An agreed plan has none. */
+/* Makes sure that upgrade-info.json names the plan, and is synced: the new version and cosmovisor
+ * read it at each of their starts (H3). An agreed plan has none. */
 static bool provide_upgrade_info(const struct agent *agent, const struct height_plan *plan,
                                  struct fault *fault)
 {
@@ -489,8 +492,8 @@ static bool provide_upgrade_info(const struct agent *agent, const struct height_
     return upgrade_info_write_plan(tree, plan, plan_read_info(agent, plan->name), fault);
 }
 
-/* Marks the plan that the node has asked for as handled, because the node has passed its height without
- * that upgrade, or someone else has installed it. */
+/* Marks the plan that the node has asked for as handled, because the node has passed its height
+ * without that upgrade, or someone else has installed it. */
 static void record_passed_upgrade(struct agent *agent)
 {
     const struct height_plan *asked = &agent->upgrade->at_height.facts.asked;
@@ -551,7 +554,8 @@ void at_height_note_start(struct agent *agent)
     at_height->is_stuck = agent->node.halted = false;
 }
 
-/* Carries out what height.c has decided: notes an upgrade, or asks the owner of the node for a change. */
+/* Carries out what height.c has decided: notes an upgrade, or asks the owner of the node for a
+ * change. */
 static void perform_effect(struct agent *agent, enum height_effect effect)
 {
     if (effect == HEIGHT_NOTE)
@@ -640,8 +644,8 @@ void at_height_end_change(struct agent *agent, bool ok, const char *text)
 
 /* --- opening and closing --- */
 
-/* Notes an upgrade that cosmovisor or an earlier release has installed, if the validator has not signed with it. With a remote signer
- * the signing state shows nothing. */
+/* Notes an upgrade that cosmovisor or an earlier release has installed, if the validator has not
+ * signed with it. With a remote signer the signing state shows nothing. */
 static void find_upgrade_in_tree(struct agent *agent)
 {
     const struct cosmovisor *tree = &agent->upgrade->program.tree;

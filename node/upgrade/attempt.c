@@ -93,8 +93,8 @@ static int read_attempt_number(const char *plan, const char *data)
     return read_plan_note(data, MARK, plan, number) ? (int)strtol(number, NULL, 10) : -1;
 }
 
-/* Puts the genesis.json of the folder `from`, or the file to which that points, into the folder `to`:
- * as a hard link if both are on one disk, or else as a copy. */
+/* Puts the genesis.json of the folder `from`, or the file to which that points, into the folder
+ * `to`: as a hard link if both are on one disk, or else as a copy. */
 static bool link_or_copy_genesis(const char *from, int to, struct fault *fault)
 {
     char path[COSMOVISOR_PATH_MAX + sizeof GENESIS], real[PATH_MAX];
@@ -226,8 +226,8 @@ const char *attempt_find_halt_data(const char *home, const char *plan,
     return path;
 }
 
-/* Returns whether an attempt has put the data of the halt aside. Whatever is in HOME/data is then an
- * attempt's, even if a reset has removed the file MARK. */
+/* Returns whether an attempt has put the data of the halt aside. Whatever is in HOME/data is then
+ * an attempt's, even if a reset has removed the file MARK. */
 static bool has_put_data_aside(const struct attempt_work *work, const char *plan)
 {
     char path[COSMOVISOR_PATH_MAX], before[SMALL];
@@ -479,8 +479,8 @@ static bool copy_halt_data(const struct attempt_work *work, const char *data)
     return to >= 0 && tree_copy(&copy, work->fault);
 }
 
-/* Creates the attempt's data in this folder: a copy of those of the halt, or none for a genesis. The
- * file MARK comes last, and shows that they are whole. */
+/* Creates the attempt's data in this folder: a copy of those of the halt, or none for a genesis.
+ * The file MARK comes last, and shows that they are whole. */
 static bool build_attempt_data(const struct attempt_work *work, const char *folder)
 {
     const struct attempt *attempt = work->attempt;
@@ -587,20 +587,22 @@ static bool is_attempt_installed(const struct attempt_work *work)
     return read_attempt_number(work->attempt->plan, work->data) == (int)work->attempt->rung.attempt;
 }
 
-/* Fails if the node has databases that someone else has put in place of the attempt's, as from a snapshot. */
+/* Fails if the node has databases that someone else has put in place of the attempt's, as from a
+ * snapshot. */
 static bool check_data_can_go(const struct attempt_work *work)
 {
     char path[COSMOVISOR_PATH_MAX];
     snprintf(path, sizeof path, "%s/application.db", work->data);
     return work->attempt->is_fresh || access(path, F_OK) != 0 ||
-           fault_set(
-               work->fault,
-               "%.200s has been replaced by hand; `stagger upgrade retry` removes it, and starts from the genesis",
-               work->data);
+           fault_set(work->fault,
+                     "%.200s has been replaced by hand; `stagger upgrade retry` removes it, "
+                     "and starts from the genesis",
+                     work->data);
 }
 
-/* Adds the steps that replace the node's data by those in the attempt's `folder`, which are made again
- * if they have been used. The chain's original data stay as halt/; those of an attempt are removed. */
+/* Adds the steps that replace the node's data by those in the attempt's `folder`, which are made
+ * again if they have been used. The chain's original data stay as halt/; those of an attempt are
+ * removed. */
 static bool plan_data(const struct attempt_work *work, const char *folder, struct swap *swap)
 {
     char data[COSMOVISOR_PATH_MAX], aside[COSMOVISOR_PATH_MAX];
@@ -642,9 +644,9 @@ static bool plan_genesis(const struct attempt_work *work, const char *folder, st
            (fsync(opened) == 0 || disk_fault(draft, work->fault));
 }
 
-/* Gives the genesis in the attempt's `folder` the version of a fixed binary, which refuses any other.
- * The genesis comes last, so that a repetition after a crash still finds the difference. Its digests are
- * written again, since 0.3.0 has none for it. */
+/* Gives the genesis in the attempt's `folder` the version of a fixed binary, which refuses any
+ * other. The genesis comes last, so that a repetition after a crash still finds the difference. Its
+ * digests are written again, since 0.3.0 has none for it. */
 static bool adapt_genesis_to_fix(const struct attempt_work *work, const char *folder)
 {
     const uint8_t *agreed = work->attempt->agreed;
