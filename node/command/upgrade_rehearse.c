@@ -13,6 +13,7 @@
 
 #include "node/base/json_value.h"
 #include "node/chain/session.h"
+#include "node/command/control.h"
 #include "node/command/upgrade.h"
 #include "node/genesis/program.h"
 #include "node/genesis/scratch.h"
@@ -28,8 +29,10 @@
 #define STEP_MS (6 * 3600 * 1000)
 #define COPIES 5 /* tries to copy a database that is being written to */
 #define MB 1000000
-#define LOCK_WAIT_MS 10000
+#define LOCK_TRIES 10
+#define LOCK_QUIET_MS 1000
 #define LOCK_POLL_MS 50
+#define PASSED_TEXT "the new version makes blocks"
 
 struct rehearsal {
     const char *name; /* borrowed from the command line */
@@ -168,15 +171,21 @@ static uint32_t read_exported_modules(const char *path)
     return modules;
 }
 
-/* Prints which records the node has, and the export lacks. Without settings for a chain, whatever
- * answers on the default port might not be the node of this home, and is not asked. */
+/* Returns whether the settings are those of a host with a node. Otherwise, whatever answers at the
+ * default addresses might not belong to this home, and is not asked. */
+static bool has_chain_settings(const struct settings *settings)
+{
+    return !settings_is_default(settings, SETTING_CHAIN_NODE) ||
+           !settings_is_default(settings, SETTING_CHAIN_KIND);
+}
+
+/* Prints which records the node has, and the export lacks. */
 static void print_loss(const struct command_call *call, const char *export)
 {
     struct fault unused;
-    bool has_node = !settings_is_default(call->settings, SETTING_CHAIN_NODE) ||
-                    !settings_is_default(call->settings, SETTING_CHAIN_KIND);
-    struct session *session =
-        has_node ? session_open_any("upgrade rehearse", call->settings, &unused) : NULL;
+    struct session *session = has_chain_settings(call->settings)
+                                  ? session_open_any("upgrade rehearse", call->settings, &unused)
+                                  : NULL;
     struct unexported result = session ? unexported_ask_now(session) : (struct unexported){0};
     session_close(&session);
     if (result.found != 0)
@@ -218,33 +227,52 @@ static int export_convert_and_check(struct command_call *call, const char *folde
     int64_t made_ms = zclock_mono();
     if (!run_stagger_subcommand(check, folder, "check", &call->fault))
         return explain_new_binary_failure(call);
-    printf("the new version makes blocks with today's state: exported in %.1f s, turned into a "
-           "genesis in %.1f s, started in %.1f s; it needed %" PRId64 " MB of disk\n",
+    printf(PASSED_TEXT " with today's state: exported in %.1f s, turned into a "
+                       "genesis in %.1f s, started in %.1f s; it needed %" PRId64 " MB of disk\n",
            (double)(exported_ms - began_ms) / 1000, (double)(made_ms - exported_ms) / 1000,
            (double)(zclock_mono() - made_ms) / 1000,
            (get_file_size(export) + get_file_size(genesis)) / MB + 1);
     return COMMAND_DONE;
 }
 
-/* Creates and locks the rehearsal's folder, so that only one runs at a time. It waits briefly,
- * since one whose agent has exited soon ends and removes its folder. Returns the locked descriptor,
- * or -1 with a fault. */
+/* Locks the open folder. If another rehearsal has it, such as the agent's, waits until that ends. */
+static bool wait_for_lock(int place)
+{
+    for (int64_t waited_ms = 0; flock(place, LOCK_EX | LOCK_NB) != 0; waited_ms += LOCK_POLL_MS) {
+        if (errno != EWOULDBLOCK || waited_ms > STEP_MS)
+            return false;
+        if (waited_ms == LOCK_QUIET_MS)
+            stderr_say("upgrade rehearse", "note: waiting for a rehearsal that is already running");
+        zclock_sleep(LOCK_POLL_MS);
+    }
+    return true;
+}
+
+/* Creates and locks the rehearsal's folder, so that only one runs at a time. A rehearsal that ends
+ * removes the folder, so this can take several tries. Returns the locked descriptor, or -1 with a
+ * fault. */
 static int lock_work_folder(const char *path, struct fault *fault)
 {
     struct stat ours, there;
-    for (int64_t end_ms = zclock_mono() + LOCK_WAIT_MS; zclock_mono() < end_ms;
-         zclock_sleep(LOCK_POLL_MS)) {
+    for (int i = 0; i < LOCK_TRIES; i++) {
         if (mkdir(path, 0700) != 0 && errno != EEXIST) {
             (void)disk_fault(path, fault);
             return -1;
         }
         int place = disk_folder(path, fault);
-        if (place >= 0 && flock(place, LOCK_EX | LOCK_NB) == 0 && fstat(place, &ours) == 0 &&
-            stat(path, &there) == 0 && ours.st_ino == there.st_ino)
+        if (place < 0)
+            continue;
+        bool is_locked = wait_for_lock(place);
+        if (is_locked && fstat(place, &ours) == 0 && stat(path, &there) == 0 &&
+            ours.st_ino == there.st_ino) {
+            *fault = (struct fault){""};
             return place;
+        }
         disk_close(&place);
+        (void)fault_set(fault, "a rehearsal is already running");
+        if (!is_locked)
+            break;
     }
-    (void)fault_set(fault, "a rehearsal is already running");
     return -1;
 }
 
@@ -282,6 +310,31 @@ static int rehearse_next_to_data(struct command_call *call, const char *home)
     return status;
 }
 
+/* Has this host's agent repeat its own rehearsal if that had a different result. The state or the
+ * host has changed since then, and only the agent's result says whether the host is ready. */
+static void update_agent_result(const struct command_call *call, bool has_passed)
+{
+    const struct rehearsal *rehearsal = call->wishes;
+    json_t *status = NULL, *answer = NULL;
+    struct fault unused;
+    (void)control_status(call->settings, "upgrade rehearse", &status, &unused);
+    const json_t *upgrade = json_object_get(status, "upgrade");
+    const char *result = in_text(upgrade, "rehearsal");
+    bool differs = strcmp(in_text(upgrade, "name"), rehearsal->name) == 0 && *result &&
+                   strcmp(result, "under way") != 0 &&
+                   (strstr(result, PASSED_TEXT) != NULL) != has_passed;
+    const struct control_talk talk = {.command = "upgrade rehearse",
+                                      .settings = call->settings,
+                                      .timeout_ms = CONTROL_ANSWER_MS,
+                                      .kept = &answer};
+    if (differs && control_talk(&talk, json_pack("{s:s, s:s}", "command", "upgrade", "do",
+                                                 "repeat-rehearsal")) == COMMAND_DONE)
+        stderr_say("upgrade rehearse", "note: the agent had a different result, and rehearses "
+                                       "again: see `stagger upgrade status`");
+    json_decref(answer);
+    json_decref(status);
+}
+
 static int run_upgrade_rehearse(struct command_call *call)
 {
     struct rehearsal *rehearsal = call->wishes;
@@ -308,7 +361,10 @@ static int run_upgrade_rehearse(struct command_call *call)
                             "the binary is not accepted yet, and %s: the agent rehearses after "
                             "`stagger upgrade go`",
                             why.text);
-    return rehearse_next_to_data(call, tree->home);
+    int status = rehearse_next_to_data(call, tree->home);
+    if (!part && has_chain_settings(call->settings))
+        update_agent_result(call, status == COMMAND_DONE);
+    return status;
 }
 
 /* Declares that the command does not change the node's data, so it need not stay root for that. */

@@ -46,6 +46,7 @@ struct halt_rehearsal {
     struct errand *errand;
     bool interrupted;
     bool awaits_go;             /* it has not passed in the sandbox, and is repeated outside */
+    int64_t again_ms;           /* when it is repeated with the same binary */
     uint8_t program[HASH_SIZE]; /* the digest of the binary that was rehearsed */
     char text[ERRAND_LINE_MAX]; /* its result, "" until there is one */
 };
@@ -87,6 +88,7 @@ struct halt {
     struct wake *time;         /* at ladder_deadline() */
     char home[2048];           /* the node's home; "" if it is not set */
     bool remote;               /* another program signs, and knows what was signed last */
+    bool is_host_unfit;        /* hindrance.h; the ladder does not read it */
     int64_t home_at_ms;        /* when the home is checked again */
     char hindrance[FAULT_MAX]; /* what the home lacks, with the remedy; or "" */
     void (*event)(struct halt *halt, struct ladder_event event); /* passes an event to halt.c */

@@ -33,7 +33,7 @@ static void start_child_command(struct halt *halt, struct errand **errand, char 
         done(halt, false, fault.text);
 }
 
-/* --- the rehearsal, once for each binary --- */
+/* --- the rehearsal --- */
 
 /* Returns what a result holds for: the plan, and the binary with this digest. */
 static json_t *identify_rehearsal(const struct halt *halt, const uint8_t program[HASH_SIZE])
@@ -82,12 +82,21 @@ void rehearse_forget(struct halt *halt)
     halt->rehearsal.text[0] = '\0';
 }
 
+/* Returns when a rehearsal that has not passed is repeated, since its cause can go away. Each pause
+ * is half of the time that is left, so the repeats are few. */
+static int64_t choose_repeat_ms(const struct halt *halt)
+{
+    int64_t pause_ms = instant_since(halt->core.memory.plan.time, upgrade_now(halt->agent)) / 2;
+    return zclock_mono() + (pause_ms > AGAIN_MS ? pause_ms : AGAIN_MS);
+}
+
 /* Stores and logs the result of the rehearsal, unless it was interrupted. */
 static void on_rehearsal_ended(void *owner, bool ok, const char *text)
 {
     struct halt *halt = owner;
     struct halt_rehearsal *rehearsal = &halt->rehearsal;
     rehearsal->errand = NULL;
+    rehearsal->again_ms = ok ? INT64_MAX : choose_repeat_ms(halt);
     if (rehearsal->interrupted)
         return;
     rehearsal->awaits_go &= !ok;
@@ -130,7 +139,7 @@ void rehearse_if_due(struct halt *halt)
     }
     if (rehearsal->errand || halt->agent->upgrade->loss.errand || !forks || !program ||
         (memcmp(program, rehearsal->program, HASH_SIZE) == 0 &&
-         !(rehearsal->awaits_go && !halt->asks)) ||
+         zclock_mono() < rehearsal->again_ms && !(rehearsal->awaits_go && !halt->asks)) ||
         m->plan.time.ms - upgrade_now(halt->agent).ms < LAST_MS)
         return;
     memcpy(rehearsal->program, program, HASH_SIZE);

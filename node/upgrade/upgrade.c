@@ -284,6 +284,8 @@ json_t *upgrade_refusal(const struct agent *agent, const char *word)
         return is_new_version_started(agent) ? NULL : report_refuse_turn(agent);
     if (strcmp(word, "cancel") == 0)
         return agreed_refuse_cancel(agent);
+    if (strcmp(word, "repeat-rehearsal") == 0)
+        return NULL;
     if (confirms_agreed_halt(agent, word) || (go && find_proposal_to_confirm(agent)))
         return NULL;
     json_t *barred =
@@ -303,6 +305,10 @@ json_t *upgrade_command(struct agent *agent, const char *word)
     struct fault fault;
     if (strcmp(word, "cancel") == 0)
         return agreed_cancel(agent);
+    if (strcmp(word, "repeat-rehearsal") == 0) {
+        agent->upgrade->halt.rehearsal.again_ms = 0;
+        return json_pack("{s:b}", "ok", 1);
+    }
     if (confirms_agreed_halt(agent, word))
         return agreed_confirm_halt(agent);
     if (go && find_proposal_to_confirm(agent))

@@ -46,7 +46,8 @@ void upgrade_note_turn_step(struct agent *agent, enum coord_step_kind step);
 /* Handles new records from the other agents. `first` means that gossip has just begun. */
 void upgrade_on_gossip(struct agent *agent, bool first);
 
-/* Runs the operator's command "go", "retry", "trust" or "give-up", and returns the answer. */
+/* Runs the operator's command "go", "retry", "trust" or "give-up", or the request
+ * "repeat-rehearsal" of `stagger upgrade rehearse`, and returns the answer. */
 json_t *upgrade_command(struct agent *agent, const char *word);
 /* Returns the JSON refusal for the command `word` ("go", "retry", "trust" or "give-up"), or NULL if
  * it is allowed. "turn" stands for any command that needs a turn, which only a halt prevents,

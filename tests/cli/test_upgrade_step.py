@@ -310,7 +310,7 @@ class Step(unittest.TestCase):
 
 class Rehearsals(unittest.TestCase):
     def test_another_begins_at_once(self) -> None:
-        """A rehearsal whose agent has exited gets SIGTERM, and does not block the next one."""
+        """A rehearsal whose agent has exited gets SIGTERM, and the one that waits begins."""
         with tempfile.TemporaryDirectory(prefix="stagger-rehearsal-") as place:
             home, tree = Path(place), Path(place) / "cosmovisor"
             for folder in ("config", "data", "cosmovisor/genesis/bin", "cosmovisor/upgrades/v2/bin"):
@@ -323,7 +323,11 @@ class Rehearsals(unittest.TestCase):
                 while not (home / "exports").exists():
                     self.assertIsNone(first.poll())
                 (home / "broken").touch()
-                first.terminate()
-                second = subprocess.run(words, capture_output=True, text=True, timeout=60, check=False)
-            self.assertEqual(second.returncode, 4, second)
-            self.assertIn("export failed", second.stderr)
+                with subprocess.Popen(words, stderr=subprocess.PIPE, text=True) as second:
+                    assert second.stderr
+                    note = second.stderr.readline()
+                    first.terminate()
+                    error = second.communicate(timeout=60)[1]
+            self.assertIn("waiting for a rehearsal", note)
+            self.assertEqual(second.returncode, 4, error)
+            self.assertIn("export failed", error)
