@@ -5,6 +5,7 @@ from ..history import Actor, History, Period, Status
 from ..network import BLOCK_S
 from .excuses import excuse
 from .facts import Violation, Violations, has_level, measure_absence
+from .work import SEEN_S
 
 SEEN_BLOCKS = 4  # of the spare: a power cut can explain one, and the latest is not complete
 NOTICED_BLOCKS = 10
@@ -14,8 +15,14 @@ def count_signed(history: History, shift: Period, until: float) -> int:
     return sum(block.signed for block in history.find_blocks(shift.since, min(shift.until, until)))
 
 
-def is_alarmed(status: Status) -> bool:
-    return any(concern["level"] == "critical" and re.search(r"sign\w* elsewhere", concern["text"]) for concern in status.answer["concerns"])
+def is_alarmed(history: History, status: Status) -> bool:
+    """A spare pages no one in a maintenance while the node is down, but it has to be named."""
+    run = history.find_run(status.at)
+    is_planned = status.answer.get("errand") == "maintenance" and not (
+        run and run.serves_at < status.at - SEEN_S)
+    return any((is_planned or concern["level"] == "critical")
+               and re.search(r"sign\w* elsewhere", concern["text"])
+               for concern in status.answer["concerns"])
 
 
 def is_in_outage(history: History, since: float, until: float) -> bool:
@@ -52,7 +59,7 @@ def list_missing_alarms(history: History) -> Violations:
     """Without the signing state, a node that its supervisor keeps starting could have made the signatures. Any critical alarm is enough then."""
     for status in history.statuses if history.has_other_rpcs else []:
         watched = [Period(max(shift.since, status.agent_started_at), shift.until) for shift in history.shifts if shift.since < status.at < shift.until]
-        if any(count_signed(history, shift, status.at) >= NOTICED_BLOCKS for shift in watched) and not is_alarmed(status):
+        if any(count_signed(history, shift, status.at) >= NOTICED_BLOCKS for shift in watched) and not is_alarmed(history, status):
             excuses = excuse(history, status.at, status.at, "no-home") if has_level(status, "critical") else ()
             yield Violation(status.at, "not critical while a spare signs", excuses=excuses)
 
@@ -62,12 +69,12 @@ def check_key_watched(history: History) -> Violations:
     for shift in history.shifts:
         yield from list_surviving_nodes(history, shift)
     for run in (run for run in history.runs if run.by == Actor.STAGGER):
-        alarms = [status.at for status in history.statuses if status.at < run.at and is_alarmed(status)]
+        alarms = [status.at for status in history.statuses if status.at < run.at and is_alarmed(history, status)]
         if alarms and not any(command.ended_at >= alarms[-1] - 1 for command in history.find_commands(0, run.at, "unpause")):
             yield Violation(run.at, "started the node after its key had signed elsewhere, without `unpause`")
 
 
 def check_own_is_own(history: History) -> Violations:
     for status in history.statuses:
-        if is_alarmed(status) and not any(shift.since < status.at for shift in history.shifts):
+        if is_alarmed(history, status) and not any(shift.since < status.at for shift in history.shifts):
             yield Violation(status.at, "takes its own signatures for those of a different host")
