@@ -394,6 +394,8 @@ void answer_explain_words(struct answer *answer)
         lists_cut |= s->jail_lists_cut > 0;
         never |= !s->cut_short && s->finished < s->runs;
     }
+    sheet_add(&answer->remarks,
+              "The makespan is how long it takes until the last validator is back.");
     if (lists_cut)
         sheet_add(&answer->remarks,
                   "A run names at most %d jailed validators, so the list of names is cut and its "

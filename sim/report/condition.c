@@ -15,6 +15,7 @@ static const struct wording {
     {"agents", "", " of the validators have an agent", false},
     {"want", "", " of the validators have an agent", false},
     {"people", "an operator takes ", " to act", true},
+    {"sleep", "operators sleep in the hours ", " of their time zone", true},
     {"reboot", "a restart takes ", "", true},
     {"hours", "turns are taken only in the hours ", " of each operator's time zone", false},
     {"lost", "", " of the validators are lost", false},
@@ -68,6 +69,8 @@ static bool write_clause(char clause[CLAUSE_MAX], const struct wording *wording,
         bool is_named = one.origin != ORIGIN_DEFAULT || wording->names_default;
         if (strcmp(one.key, wording->key) != 0 || !is_named || strcmp(one.remark, "varied") == 0)
             continue;
+        if (strcmp(one.key, "sleep") == 0 && strcmp(one.value, "never") == 0)
+            return false;
         const char *whole = wording->after ? find_special_clause(&one) : wording->before;
         if (whole)
             (void)snprintf(clause, CLAUSE_MAX, "%s", whole);

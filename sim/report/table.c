@@ -362,6 +362,11 @@ void report_table(FILE *out, const struct result *rows, uint32_t count)
         int at = put_name(out, &table, &rows[i]);
         words_wrap(out, report_verdict(&rows[i], verdict), at, at);
     }
+    fputc('\n', out);
+    words_wrap(out,
+               "The floor is the least that must stay live; it has held if no block was below it. "
+               "The makespan is how long it takes until the last validator is back.",
+               0, 0);
     for (uint32_t i = 0; i < count; i++) {
         put_violations(out, &table, &rows[i]);
     }

@@ -159,6 +159,14 @@ class Headlines(unittest.TestCase):
             said = simulate(f"{UPGRADE} {words} --runs 2")[1]
             self.assertIn(f"This assumes that {guess}", said.split("95 of 100")[0])
 
+    def test_sleep_is_named_as_a_guess(self) -> None:
+        said = simulate(f"{UPGRADE} --no-agent 40% --zones CET --runs 2")[1]
+        self.assertRegex(said, r"This assumes [^.]* operators sleep in the hours 23")
+
+    def test_a_table_explains_its_words(self) -> None:
+        self.assertIn("The makespan is how long", simulate("--validators 8 --runs 2")[1])
+        self.assertIn("The floor is the least", simulate("--validators 8")[1])
+
     def test_restarts_lead_with_their_duration_unless_they_halt_the_chain(self) -> None:
         for words, opening in (("--runs 2", "In half of all runs, the restarts are done"), ("--runs 2 --vary reboot=10s,20s", "The median makespan"),
                                ("--runs 2 --strategy all-at-once --reboot 1h", "The chain halts for over")):
