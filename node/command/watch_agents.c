@@ -81,7 +81,7 @@ static void note_wrong_answer(struct watched *one, const struct rpc_http_answer 
                  "or check its web.listen");
     else if (answer->status == 0)
         snprintf(one->trouble, sizeof one->trouble, "its agent does not answer: %.200s",
-                 answer->error);
+                 answer->cause);
     else if (answer->status == 401)
         snprintf(one->trouble, sizeof one->trouble,
                  "its agent needs its token: write x:TOKEN@ before the host");

@@ -272,6 +272,34 @@ static const char *explain(const struct rpc_transfer *transfer, CURLcode code, c
     return text;
 }
 
+/* Returns a common failure in words for people who do not know curl, or else `error`. */
+static const char *name_cause(CURLcode code, const char *error)
+{
+    switch (code) {
+    case CURLE_COULDNT_RESOLVE_HOST:
+        return "the host's name was not found";
+    case CURLE_COULDNT_RESOLVE_PROXY:
+        return "the proxy's name was not found";
+    case CURLE_COULDNT_CONNECT:
+        return "the host cannot be reached";
+    case CURLE_OPERATION_TIMEDOUT:
+        return "no reply came in time";
+    case CURLE_GOT_NOTHING:
+    case CURLE_SEND_ERROR:
+    case CURLE_RECV_ERROR:
+        return "the connection was closed without a whole reply";
+    case CURLE_UNSUPPORTED_PROTOCOL:
+    case CURLE_WEIRD_SERVER_REPLY:
+        return "the reply is not HTTP; check the port";
+    case CURLE_SSL_CONNECT_ERROR:
+        return "no TLS connection could be made; check whether that port serves https";
+    case CURLE_PEER_FAILED_VERIFICATION:
+        return "the certificate has expired, is for a different name, or has an unknown issuer";
+    default:
+        return error;
+    }
+}
+
 /* After the first time-out without an address there is more time, until a connection needs it no longer. */
 static void learn_names(struct rpc_http *http, CURL *easy, CURLcode code)
 {
@@ -342,6 +370,7 @@ static void finish(struct rpc_http *http, CURL *easy, CURLcode code)
         return;
     learn_names(http, easy, code);
     answer.error = answer.status != 0 ? "" : explain(transfer, code, text);
+    answer.cause = name_cause(code, answer.error);
     detach(http, transfer);
     http->done(http->owner, transfer->subject, &answer);
     keep_idle(http, transfer);

@@ -35,6 +35,7 @@ struct rpc_http_answer {
     const char *body; /* borrowed for the call */
     size_t size;
     const char *error;     /* status 0: why */
+    const char *cause;     /* status 0: the same in plain words, without details */
     const char *moved;     /* where a redirect leads; NULL: it is none */
     bool unreached;        /* status 0: not even the request was sent */
     int64_t retry_after_s; /* what the reply's Retry-After asks for, at most a day; 0: nothing */

@@ -9,10 +9,12 @@ import pty
 import resource
 import select
 import signal
+import socket
 import struct
 import subprocess
 import tempfile
 import termios
+import threading
 import unicodedata
 import unittest
 from pathlib import Path
@@ -231,6 +233,13 @@ class Terminal(Case):
         lines = Screen(self, 80, 24, *PATIENT, "--agent", url).shows("the reason")
         self.assertEqual([line.split() for line in lines[1:3]], [["STATE", "NODE", "CHAIN", "VERSION"], ["CRITICAL", name, chain, "v1.5.2", "(trial)"]])
         self.assertEqual(" ".join(line.strip() for line in lines[3:]), problem)
+
+    def test_a_failed_connection_is_put_into_plain_words(self):
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            for scheme, cause in ("http", "was closed without"), ("https", "no TLS connection"):
+                threading.Thread(target=lambda: server.accept()[0].close(), daemon=True).start()
+                row, = self.rows(f"{scheme}://127.0.0.1:{server.getsockname()[1]}")
+                self.assertIn(cause, row["headline"])
 
 
 class Slow(Case):
