@@ -216,6 +216,7 @@ add_library(stagger_node STATIC
     command/options.c
     command/plan_risks.c
     command/plan_view.c
+    command/receipt.c
     command/prepare_image.c
     command/prepare_place.c
     command/prepare_test.c

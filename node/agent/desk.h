@@ -204,7 +204,7 @@ void agent_await_version_name(void *agent); /* for the timer desk->naming */
 bool agent_open_check(struct agent *agent, struct control_client *client,
                       const struct agent_request *request, json_t **busy);
 /* Returns what a pause by force puts at risk beyond what a permit would, as a JSON array; or NULL. */
-json_t *agent_list_force_risks(const struct agent *agent);
+json_t *agent_list_force_risks(const struct agent *agent, const struct agent_request *request);
 /* Goes on with the request that has waited for the end of a check, if there is one. */
 void agent_resume_check(struct agent *agent);
 /* Returns the answer to a reboot whose target has passed its check, if it is refused or covered by an

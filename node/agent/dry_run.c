@@ -272,7 +272,7 @@ static json_t *list_losses(const struct dry_run *run, const json_t *answer)
     if (request->now && !*request->target)
         return restart_list_costs(agent);
     bool is_forced = agent_request_skips_turn(request) && agent_is_ready(agent);
-    json_t *risks = is_forced ? agent_list_force_risks(agent) : NULL;
+    json_t *risks = is_forced ? agent_list_force_risks(agent, request) : NULL;
     json_t *losses = risks ? risks : json_array();
     if (request->question != ASK_REBOOT || restart_takes_request(agent, request))
         return losses;

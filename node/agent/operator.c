@@ -120,10 +120,10 @@ static const char *note_of(const struct agent *agent, const struct agent_request
     return text;
 }
 
-json_t *agent_list_force_risks(const struct agent *agent)
+json_t *agent_list_force_risks(const struct agent *agent, const struct agent_request *request)
 {
     if (settings_watches_only(agent->settings) || agent_is_follower(agent)) {
-        const struct agent_permit permit = permit_decide(agent, permit_get_requested_ms(agent));
+        const struct agent_permit permit = permit_decide(agent, agent_expected_ms(agent, request));
         return permit.why.code
                    ? json_pack("[s+]", "it is not this node's turn: ", permit.why.sentence)
                    : NULL;
@@ -166,7 +166,7 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
     uint64_t before = agent->log.line_count;
     bool reasoned = request->question == ASK_PAUSE || request->question == ASK_REBOOT;
     bool obeyed = refusal == REASON_NONE, forced = agent_request_skips_turn(request);
-    json_t *risks = forced && agent_is_ready(agent) ? agent_list_force_risks(agent) : NULL;
+    json_t *risks = forced && agent_is_ready(agent) ? agent_list_force_risks(agent, request) : NULL;
     char note[FAULT_MAX];
     if (obeyed && reasoned) {
         keep_reason(agent, request->reason);

@@ -336,7 +336,8 @@ static void note_driver_step(struct agent *agent, bool ok, const char *text)
     guard_end_step(agent, step, ok);
     agent->guard.signing.was_stopped |= ok && step == STEP_STOP;
     guard_poll_signing_state(agent, true);
-    agent_say(agent, ok ? LEVEL_INFO : LEVEL_UNUSUAL, "%s", text);
+    bool is_as_wanted = ok || agent->owner.doing.is_interrupted;
+    agent_say(agent, is_as_wanted ? LEVEL_INFO : LEVEL_UNUSUAL, "%s", text);
     if (ok && agent->owner.doing.goal == WANT_RESTORE)
         memcpy(node->failure, node->cause, sizeof node->failure);
     if (ok && (step == STEP_START || step == STEP_RESTORE) && agent->turn.started)

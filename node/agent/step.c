@@ -54,6 +54,11 @@ static void say(struct agent *agent, const struct coord_say *what)
     else if (what->line == SAY_MAINTENANCE)
         agent_say(agent, what->level, "block %" PRId64 ": %s", what->number[0],
                   advise_stop_by_hand(agent).text);
+    else if (what->line == SAY_SYNCING) /* the node might never have stopped, or still be down */
+        agent_say(agent, what->level, "waiting until the node is in sync with the chain");
+    else if (what->line == SAY_FORCED && agent->core.memory.errand == ERRAND_REBOOT)
+        agent_say(agent, what->level, "block %" PRId64 ": restarting by force, without a permit",
+                  what->number[0]);
     else if (what->line == SAY_REFUSED && agent_is_follower(agent))
         agent_say(agent, what->level, "not now: %s", role_describe_reason(agent, what->reason));
     else

@@ -56,17 +56,28 @@ const char *control_find_obstacle(const char *sentence)
     return NULL;
 }
 
-void print_said(const json_t *object)
+bool control_is_routine(const json_t *entry)
+{
+    const char *level = in_text(entry, "level");
+    return strcmp(level, "debug") == 0 || strcmp(level, "info") == 0;
+}
+
+const char *control_skip_height(const char *sentence)
+{
+    int length = 0;
+    (void)sscanf(sentence, "block %*[0-9]: %n", &length);
+    return sentence + length;
+}
+
+/* Prints the unusual sentences of a refusal or failure, but not its obstacle: its text has that. */
+static void print_said(const json_t *object)
 {
     const json_t *said = json_object_get(object, "said");
     for (size_t i = 0; i < json_array_size(said); i++) {
-        const char *text = in_text(json_array_get(said, i), "text");
-        /* After failed work, the turn's routine "done" would read as a success. */
-        if (strcmp(in_text(object, "code"), "gave-up") == 0 &&
-            strcmp(in_text(json_array_get(said, i), "level"), "info") == 0)
-            continue;
-        if (in_bool(object, "ok") || !(control_find_obstacle(text) || control_is_internal(text)))
-            print_line(stdout, "%s", text);
+        const json_t *entry = json_array_get(said, i);
+        const char *text = in_text(entry, "text");
+        if (!control_is_routine(entry) && !control_find_obstacle(text))
+            print_line(stdout, "%s", control_skip_height(text));
     }
 }
 
@@ -231,6 +242,8 @@ static enum command_status meet(const struct control_talk *talk, const char *pat
     if (good && *in_text(status, "address"))
         snprintf(who, WHO_MAX, "%s (%.8s) on %s", in_text(status, "moniker"),
                  in_text(status, "address"), in_text(status, "chain_id"));
+    if (talk->before)
+        *talk->before = json_incref(status);
     json_decref(status);
     return good ? COMMAND_DONE : COMMAND_USAGE;
 }

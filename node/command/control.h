@@ -22,6 +22,7 @@ struct control_talk {
     bool awaits_reading; /* wait a while for an agent that is only reading blocks */
     bool only_restarts;  /* which need not wait for that if the node is silent */
     json_t **kept;       /* receives a successful answer, which is not printed then; can be NULL */
+    json_t **before;     /* receives the agent's status from before the request; can be NULL */
     /* Unless NULL, this is set, and nothing is printed, if the agent is still asking the chain and
      * might soon answer the same request differently. */
     bool *is_asking;
@@ -53,8 +54,11 @@ bool control_is_internal(const char *sentence);
 /* Returns the obstacle that a sentence of the agent ends with, or NULL. */
 const char *control_find_obstacle(const char *sentence);
 
-/* The sentences in "said", a line each, but for the obstacle of a refusal, whose own text has it. */
-void print_said(const json_t *object);
+/* Returns whether an entry of "said" reports nothing unusual. */
+bool control_is_routine(const json_t *entry);
+
+/* Returns a sentence of the agent's log without its leading "block 9: ". */
+const char *control_skip_height(const char *sentence);
 
 /* "in about 4 min: ..." of an "estimate", unless it is null. */
 void print_estimate(FILE *out, const char *label, const json_t *object);

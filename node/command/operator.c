@@ -17,6 +17,7 @@
 #include "node/command/checksum.h"
 #include "node/command/dry_run.h"
 #include "node/command/patch.h"
+#include "node/command/receipt.h"
 #include "node/home/cosmovisor.h"
 
 #define EXPECTED_MAX_MS (INT64_C(30) * 86400 * 1000)
@@ -137,12 +138,11 @@ static const struct command_option options[] = {
 
 struct teller {
     const char *command;
-    const char *request; /* what the agent is asked for: `reboot --cancel` asks for "cancel" */
-    bool begun;
-    bool turn;      /* the command asks for one: why it does not come is worth a line */
-    json_t *told;   /* the obstacles so far, as its keys */
-    int64_t due_ms; /* the time that was told last */
-    bool waits; /* it prints one line for each step, and of the agent's log only what is unusual */
+    struct receipt receipt;
+    bool turn;            /* the command asks for one: why it does not come is worth a line */
+    json_t *told;         /* the obstacles so far, as its keys */
+    int64_t due_ms;       /* the time that was told last */
+    bool waits;           /* it prints one line for each step */
     char step[FAULT_MAX]; /* the one that was told last */
 };
 
@@ -174,18 +174,14 @@ static bool note_obstacle(struct teller *teller, const char *sentence)
            json_object_set_new_nocheck(teller->told, key, json_true()) == 0;
 }
 
-/* Returns whether a sentence is internal, repeats the answer, or names a command that was not typed. The agent
- * carries some commands out as others: `rollback` is a reboot, and `reboot --now` cancels a queued one. */
-static bool is_needless(const struct teller *teller, const json_t *object, const char *sentence)
+/* Returns whether a sentence only repeats the answer. */
+static bool is_repetition(const json_t *object, const char *sentence)
 {
-    const char *answer = in_text(object, "text"), *clause = strstr(sentence, ": ");
-    bool is_untyped =
-        strstr(sentence, "the operator's command: ") && !strstr(sentence, teller->request);
-    return control_is_internal(sentence) || (clause && strcmp(clause + 2, answer) == 0) ||
-           is_untyped;
+    const char *clause = strstr(sentence, ": ");
+    return clause && strcmp(clause + 2, in_text(object, "text")) == 0;
 }
 
-/* Prints the agent's sentences, except for the obstacles that tell_why() has or will have told. */
+/* Prints the agent's unusual sentences, and the obstacles that tell_why() does not tell. */
 static void tell_said(struct teller *teller, const json_t *object)
 {
     const json_t *said = json_object_get(object, "said");
@@ -194,13 +190,12 @@ static void tell_said(struct teller *teller, const json_t *object)
     for (size_t i = 0; i < json_array_size(said); i++) {
         const char *text = in_text(json_array_get(said, i), "text"),
                    *obstacle = control_find_obstacle(text);
-        const char *level = in_text(json_array_get(said, i), "level");
-        bool is_routine = strcmp(level, "debug") == 0 || strcmp(level, "info") == 0;
-        if (is_needless(teller, object, text) || (teller->waits && is_routine))
+        bool is_routine = control_is_routine(json_array_get(said, i));
+        if (is_repetition(object, text) || (is_routine && (teller->waits || !obstacle)))
             continue;
         if (obstacle && (has_why || !note_obstacle(teller, obstacle)))
             continue;
-        print_line(stdout, "%s", text);
+        print_line(stdout, "%s", control_skip_height(text));
         /* A sentence that begins with the step has told that step already. */
         if (*step && strncmp(text, step, strlen(step)) == 0)
             text_fit(teller->step, sizeof teller->step, "%s", step);
@@ -250,27 +245,17 @@ static void tell_more(void *owner, const json_t *object)
     if (*in_text(object, "note"))
         stderr_say(teller->command, "warning: %s", in_text(object, "note"));
     tell_said(teller, object);
-    if (teller->waits) {
+    if (teller->waits)
         tell_step(teller, object);
-        return;
-    }
-    if (!teller->begun && json_array_size(json_object_get(object, "said")) == 0 &&
-        *in_text(object, "state_sentence"))
-        print_line(stdout, "now: %s", in_text(object, "state_sentence"));
-    teller->begun = true;
-    if (teller->turn)
-        tell_why(teller, object);
 }
 
 static void tell_answer(void *owner, const json_t *object)
 {
-    const struct teller *teller = owner;
+    struct teller *teller = owner;
     tell_more(owner, object);
-    if (*in_text(object, "text"))
-        print_line(stdout, "%s", in_text(object, "text"));
-    else
-        print_line(stdout, "%s%s", in_text(object, "state_sentence"),
-                   teller->turn ? "; `stagger status` shows how it goes" : "");
+    receipt_print(&teller->receipt, object);
+    if (teller->turn && !teller->waits)
+        tell_why(teller, object);
 }
 
 /* Ctrl-C ends the waiting, and not the turn that was asked for. */
@@ -430,7 +415,9 @@ static int say(struct command_call *call)
     bool turn = command->bit & (PAUSE | REBOOT | ROLLBACK | WAIT),
          boots = wishes->until_boot && wishes->wait;
     struct teller teller = {.command = command->name,
-                            .request = wishes->cancel ? "cancel" : command->name,
+                            .receipt = {.request = wishes->cancel ? "cancel" : command->name,
+                                        .target = wishes->to,
+                                        .restores = wishes->restore},
                             .turn = turn || wishes->wait,
                             .waits = wishes->wait || command->bit == WAIT};
     const struct control_talk talk = {
@@ -442,6 +429,7 @@ static int say(struct command_call *call)
         .awaits_reading =
             (command->bit & (PAUSE | REBOOT)) != 0 && !is_restart_at_once(command->bit, wishes),
         .only_restarts = command->bit == REBOOT && !wishes->to && !wishes->cancel,
+        .before = &teller.receipt.before,
         .owner = &teller,
         .more = tell_more,
         .answer = tell_answer,
@@ -466,6 +454,7 @@ static int say(struct command_call *call)
     enum command_status status = control_talk(&talk, request_of(command->name, wishes));
     (void)patch_settle(false);
     json_decref(teller.told);
+    json_decref(teller.receipt.before);
     if (boots && status == COMMAND_DONE)
         await_packages();
     return (int)status;

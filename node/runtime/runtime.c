@@ -488,7 +488,7 @@ void runtime_hurry(struct runtime *runtime)
 {
     runtime->is_hurried = true;
     if (runtime_waits_at_gate(runtime))
-        runtime_end_step(runtime, false, "the step was cancelled while it was waiting");
+        runtime_end_step(runtime, false, "the waiting step gives way to a newer request");
     if (runtime->rollback)
         rollback_hurry(runtime->rollback);
     if (runtime->runs[0].errand)

@@ -225,7 +225,7 @@ struct agent_reason permit_check_duration(const struct agent *agent, int64_t exp
         return reason_format(
             "patience", false,
             "the chain has not answered yet after how many missed blocks it jails a validator");
-    format_rounded_duration(expected_ms, wanted);
+    input_duration_text(expected_ms / 1000 * 1000, wanted);
     if (expected_ms > left_ms / 2 && !is_budget_waived(agent, expected_ms))
         return reason_format("jail", true,
                              "the work takes %s, and the chain jails this validator after %s of "

@@ -403,7 +403,7 @@ static const char *describe_ladder_state(enum ladder_state state)
         [LADDER_AGREEING] = "the genesis is made, and compared with those of the others",
         [LADDER_BARRED] = "the node waits until the others are past the block that it signed last",
         [LADDER_LAUNCHED] = "the node is starting, and has no block yet",
-        [LADDER_ENROLLED] = "the chain makes blocks",
+        [LADDER_ENROLLED] = "the chain has made its first blocks",
         [LADDER_FAILED] = "this attempt is abandoned; waiting for the others",
         [LADDER_PROVEN] = "it is over"};
     return words[state];

@@ -246,6 +246,7 @@ class Commands(unittest.TestCase):
         ours = self.place.on_chain()
         self.assertEqual([ours["status"], ours["in_set"]], ["ACTIVE", True])
         self.refused(REFUSED, "nothing to unpause", "unpause", "--wait")
+        self.assertNotIn("the node has started", self.place.said())  # it never stopped
 
     def test_pause_until_the_host_has_booted(self):
         self.good("pause", "--until-boot", "--reason", "a new kernel", "--wait")
@@ -266,6 +267,24 @@ class Commands(unittest.TestCase):
         self.assertIn("answered by validator-0", self.good("cancel").out)
         self.assertEqual(self.place.status()["errand"], "none")
         self.refused(REFUSED, "nothing to cancel", "reboot", "--cancel")
+
+    def test_each_command_says_what_it_has_done(self):
+        for command, sentence in (
+                ("hold", "turns are on hold until `stagger unhold`\n"),
+                ("reboot", "the restart is requested;"),
+                ("reboot --cancel", "the restart is cancelled\n"),
+                ("reboot --to v7", "the installation of v7 is requested;"),
+                ("pause --reason disk", "the maintenance is requested; do not stop the node"),
+                ("cancel", "the installation of v7 is cancelled, but not the maintenance\n"),
+                ("cancel", "the request for a maintenance is cancelled\n"),
+                ("pause --reason disk", "the maintenance is requested;"),
+                ("unpause", "the request for a maintenance is cancelled\n"),
+                ("unhold", "turns are no longer on hold\n"),
+                ("unhold", "turns were not on hold\n")):
+            out = self.good(*command.split()).out
+            self.assertTrue(out.startswith(sentence), out)
+            self.assertNotIn("operator's command", out)
+        self.assertEqual(self.expect(REFUSED, "unpause").out, "")
 
     def test_a_target_that_nothing_installs(self):
         self.place.end()

@@ -37,6 +37,8 @@ class PlannedWork(unittest.TestCase):
             "notify.command": f"sh -c 'echo \"$STAGGER_NEWS_LINE\" >>{news}'"}))
         agent.start().until(lambda status: status.get("signing"), "it signs")
         net.next_blocks(5)
+        said = agent.command(*"pause --force --reason work --expected 25m --dry-run".split())[1]
+        self.assertIn("the work takes 25m", said)  # and not agent.expected
         (home / "slow").touch()
         for words, steps in ((("reboot", "--to", "patch", "--end-maintenance"), ["installing patch"]),
                              (("rollback", "--end-maintenance"), ["restoring the previous version"]),
