@@ -183,7 +183,8 @@ static void test_the_line_of_a_halt_is_read_in_each_format(void **state)
         "7:00AM INF halting node per configuration height=100 module=server time=0",
         "\x1b[32mINF\x1b[0m halting node per configuration \x1b[36mheight=\x1b[0m100 ",
         "{\"level\":\"info\",\"height\":100,\"message\":\"halting node per configuration\"}",
-        "ERR CONSENSUS FAILURE!!! err=\"failed to apply block; error halt per configuration height 100 time 0\""};
+        ("ERR CONSENSUS FAILURE!!! err=\"failed to apply block; "
+         "error halt per configuration height 100 time 0\"")};
     (void)state;
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++)
         assert_int_equal(halt_settings_parse_log_line(lines[i]), H);

@@ -23,7 +23,8 @@ static void accepts_all_of_toml(void **state)
         "# \xC3\xA4 [a]\r\n\r\n  a=1#x\r\n\t[ b . \"c.d\" ] # y\r\n'e f' = true",
         "a = \"#\\\"\\\\\\u00e4\"\nb = 'C:\\x'\nA = ''\n\"\" = 1\n1.2 = 3",
         "a = \"\"\"\n[x]\n[x] \\\n  \"\" \"\"\"\"\"\nb = '''\nit's\n''''",
-        "a = [\n  [\"x\", 'y'], # z\n  1, {b = 1}, {b = 2},\n]\nc = []\nd = {}\ne = {f.g = 1, f.h = 2}",
+        ("a = [\n  [\"x\", 'y'], # z\n  1, {b = 1}, {b = 2},\n]\nc = []\nd = {}\n"
+         "e = {f.g = 1, f.h = 2}"),
         "a = [-0, +1_000, 0xfF, 0o7, 0b1, 1e-06, 0.5, -inf, nan, 9223372036854775807]",
         "a = [2050-01-01, 2050-01-01 10:00:00Z, 2050-01-01T10:00:00.5+01:00, 10:00:00]",
         "[a.b]\nenable = true\n[a]\nenable = true\n[c]\nenable = true",
