@@ -13,6 +13,7 @@
 #include "node/upgrade/upgrade.h"
 #include "node/state/permit.h"
 #include "node/status/concern_stopped.h"
+#include "node/state/pace.h"
 
 /* Returns the expected downtime of a request: the given or configured time, plus for a restart the
  * blocks that the node does not sign after it starts. */
@@ -24,7 +25,7 @@ int64_t agent_expected_ms(const struct agent *agent, const struct agent_request 
     bool starts =
         request->question == ASK_REBOOT && agent_is_ready(agent) && !agent_is_follower(agent);
     ms += group_get_paused_wait_ms(agent);
-    return starts ? ms + guard_read_double_sign_check(agent) * agent_block_ms(agent) : ms;
+    return starts ? ms + guard_read_double_sign_check(agent) * pace_measure(agent).usual_ms : ms;
 }
 
 /* Returns whether the request can be carried out although no blocks can be read: it installs a

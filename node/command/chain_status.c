@@ -91,7 +91,8 @@ static bool plan_reached(struct chain_look *look, const struct chain_witness *wi
 
 #define MONIKER_COLUMNS 20
 #define STILL_MS 30000
-#define RESTING_MS 660000 /* without empty blocks one comes every ten minutes all the same */
+/* An idle chain makes a block every ten minutes, which has the time of the one before it. */
+#define RESTING_MS (22 * 60000)
 
 static const char *verdict_shown(const struct chain_look *look, const struct chain_witness *witness,
                                  int64_t age_ms)

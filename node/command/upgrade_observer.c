@@ -301,6 +301,8 @@ static bool is_stalled(const struct node_view *view, const struct chain_driver *
 {
     int64_t most_ms = driver->empty_blocks ? STALL_MS : IDLE_STALL_MS;
     int64_t rose_ms = view->query->rose_ms;
+    if (!driver->empty_blocks && rose_ms == 0)
+        most_ms *= 2; /* an empty block has the time of the one before it */
     return now_ms() - view->facts->status.latest_time_ms > most_ms &&
            (rose_ms == 0 || zclock_mono() - rose_ms > most_ms);
 }

@@ -10,6 +10,7 @@
 #include "node/guard/key_internal.h"
 #include "node/guard/key_scan.h"
 #include "node/home/places.h"
+#include "node/state/pace.h"
 #include "proto/base/encoding.h"
 
 #define READ_MS 1000
@@ -236,7 +237,7 @@ static bool judge_twin(void *owner, const struct key_twin *twin)
 
 bool key_is_node_current(const struct agent *agent)
 {
-    int64_t current_ms = agent->guard.key.current_ms, pace_ms = agent_pace_ms(agent);
+    int64_t current_ms = agent->guard.key.current_ms, pace_ms = pace_measure(agent).busy_ms;
     return current_ms != 0 &&
            zclock_mono() - current_ms < pace_ms + (pace_ms > KEY_WAIT_MS ? pace_ms : KEY_WAIT_MS);
 }
@@ -252,7 +253,7 @@ void key_ask_sources(struct agent *agent)
         .above = is_open ? 0 : key_find_covered_height(&key->history),
         .noted = is_open ? 0 : key_find_noted_height(&key->history, now_ms),
         .pace_ms = pace_ms,
-        .interval_ms = hastes ? READ_MS : pace_ms,
+        .interval_ms = hastes ? READ_MS : pace_measure(agent).busy_ms,
         .own_height = latest->height,
         .own_time = latest->block_time,
         .is_idle = latest->height == 0 && now_ms >= key->hastes_until_ms,

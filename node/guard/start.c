@@ -8,6 +8,7 @@
 #include "node/base/node_options.h"
 #include "node/guard/guard.h"
 #include "node/home/places.h"
+#include "node/state/pace.h"
 
 #define EARLY_STILL_MS 30000
 
@@ -76,7 +77,7 @@ static struct height estimate_chain_height(const struct agent *agent, const stru
     if (facts->status_at.known)
         return height_at((uint64_t)facts->status.latest_height);
     return height_after(last->block,
-                        since_ms > 0 ? (uint64_t)(since_ms / agent_pace_ms(agent)) : 0);
+                        since_ms > 0 ? (uint64_t)(since_ms / pace_measure(agent).usual_ms) : 0);
 }
 
 uint64_t guard_count_early_blocks(const struct agent *agent, int64_t *ms)
@@ -90,7 +91,7 @@ uint64_t guard_count_early_blocks(const struct agent *agent, int64_t *ms)
              head = estimate_chain_height(agent, &last).n;
     if (last.block.n == 0 || start <= head)
         return 0;
-    *ms = (int64_t)(start - head) * agent_pace_ms(agent);
+    *ms = (int64_t)(start - head) * pace_measure(agent).usual_ms;
     return start - head;
 }
 

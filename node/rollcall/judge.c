@@ -18,6 +18,15 @@ static int64_t measure_block_age_ms(const struct look *look, const struct rollca
     return look->looked_ms - (has_seen_it ? hints->block_seen_ms : look->block_born_ms);
 }
 
+/* Returns the age up to which an idle chain's latest block is normal. If it was not seen to arrive,
+ * only its header dates it, and an empty block has the time of the one before it. */
+static int64_t choose_idle_limit_ms(const struct look *look, const struct rollcall_hints *hints)
+{
+    bool is_dated_by_header =
+        hints->block_seen_ms == 0 && look->block_born_ms < look->block_seen_ms;
+    return is_dated_by_header ? 2 * IDLE_STALL_MS : IDLE_STALL_MS;
+}
+
 static enum judgement judge_by_duration(int64_t lasted_ms)
 {
     return lasted_ms >= STEP_STUCK_MS ? JUDGED_HALTED : JUDGED_UNSURE;
@@ -37,7 +46,8 @@ static bool is_block_wanted(const struct look *look, const struct rollcall_hints
 static enum judgement judge_votes(const struct look *look, const struct rollcall_hints *hints,
                                   int64_t age_ms)
 {
-    if (hints->may_idle && age_ms < IDLE_STALL_MS && !is_block_wanted(look, hints))
+    if (hints->may_idle && age_ms < choose_idle_limit_ms(look, hints) &&
+        !is_block_wanted(look, hints))
         return JUDGED_RUNNING;
     if (look->round >= MANY_ROUNDS && age_ms >= MANY_ROUNDS_MS)
         return JUDGED_HALTED;
@@ -49,7 +59,7 @@ enum judgement judge_look(const struct look *look, const struct rollcall_hints *
                           bool was_halted)
 {
     int64_t age_ms = measure_block_age_ms(look, hints);
-    bool is_stalled = age_ms >= (hints->may_idle ? IDLE_STALL_MS : STALL_MS);
+    bool is_stalled = age_ms >= (hints->may_idle ? choose_idle_limit_ms(look, hints) : STALL_MS);
     bool is_expected = hints->halt_block > 0 && look->last_block == hints->halt_block;
     if (look->kind == LOOK_NONE || look->kind == LOOK_RUNNING)
         return JUDGED_RUNNING;

@@ -42,17 +42,29 @@ static bool is_chain_steady(const struct pace_facts *facts)
            slow * SLOW_SHARE <= facts->gap_count && facts->silent_ms <= slow_ms + facts->median_ms;
 }
 
+/* Returns whether the node's settings or an empty block show that the chain rests for so long. A
+ * gap of any other length can be an outage. */
+static bool is_rest_shown(const struct pace_facts *facts, int64_t idle_ms)
+{
+    for (size_t i = 0; i < facts->gap_count; i++)
+        if (facts->gaps_ms[i] >= idle_ms - SLACK_MS && facts->gaps_ms[i] <= idle_ms + idle_ms / 20)
+            return true;
+    return facts->is_idle_kind && facts->interval_ms > 0;
+}
+
 struct pace pace_derive(const struct pace_facts *facts)
 {
     if (!facts->may_idle || is_chain_steady(facts))
-        return (struct pace){facts->median_ms, facts->median_ms};
-    struct pace pace = {find_busy_pace_ms(facts), USUAL_INTERVAL_MS};
+        return (struct pace){facts->median_ms, facts->median_ms, facts->median_ms};
+    struct pace pace = {find_busy_pace_ms(facts), USUAL_INTERVAL_MS, facts->median_ms};
     if (facts->median_ms >= PACE_REST_MS)
         pace.idle_ms = facts->median_ms;
     else if (facts->interval_ms > 0)
         pace.idle_ms = facts->interval_ms;
     if (pace.idle_ms < pace.busy_ms)
         pace.idle_ms = pace.busy_ms;
+    if (is_rest_shown(facts, pace.idle_ms))
+        pace.usual_ms = pace.idle_ms;
     return pace;
 }
 
@@ -86,6 +98,14 @@ struct pace pace_measure(const struct agent *agent)
     if (facts.may_idle)
         add_block_times(agent, agent_view(agent), &facts);
     return pace_derive(&facts);
+}
+
+uint64_t pace_estimate_blocks(struct pace pace, int64_t ms)
+{
+    if (ms <= 0)
+        return 0;
+    int64_t most = ms / pace.busy_ms, with_burst = ms / pace.usual_ms + BURST_BLOCKS;
+    return (uint64_t)(with_burst < most ? with_burst : most);
 }
 
 bool pace_is_within_burst(struct pace pace, int64_t blocks)

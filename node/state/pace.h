@@ -30,6 +30,9 @@ struct pace_facts {
 
 struct pace {
     int64_t busy_ms, idle_ms; /* they are equal on a chain that makes blocks steadily */
+    /* The idle pace if the node's settings or the blocks show that the chain rests, and otherwise
+     * the median. Whatever keeps a node down or an alert back must not rest on a guess. */
+    int64_t usual_ms;
 };
 
 struct pace pace_derive(const struct pace_facts *facts);
@@ -45,6 +48,10 @@ static inline bool pace_is_uneven(struct pace pace)
 /* Returns whether a few transactions, such as those of one turn, can bring so many blocks at any
  * moment. It is false on a chain that makes blocks steadily. */
 bool pace_is_within_burst(struct pace pace, int64_t blocks);
+
+/* Returns how many blocks can well have come unseen in this time: those of the usual pace, and on
+ * a chain that rests one burst. */
+uint64_t pace_estimate_blocks(struct pace pace, int64_t ms);
 
 /* Returns the time of a block that plans for so many blocks should assume: the idle one, unless they
  * are within a burst. */

@@ -11,6 +11,7 @@
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/versions.h"
+#include "node/state/pace.h"
 
 #define REFUSED_AGAIN_MS 5000
 #define TURN_AGAIN_MS 60000 /* after a turn that has failed, or that the operator has cancelled */
@@ -217,7 +218,7 @@ static int64_t choose_turn_pause_ms(const struct agent *agent)
 {
     uint64_t head = node_height_estimate_head(agent), height = agent->node.agreed.restart_by;
     uint64_t blocks = height > head ? (height - head) / TURN_TRIES : 0;
-    int64_t pace_ms = agent_pace_ms(agent);
+    int64_t pace_ms = pace_measure(agent).busy_ms;
     return blocks < (uint64_t)(TURN_AGAIN_MS / pace_ms) ? (int64_t)blocks * pace_ms : TURN_AGAIN_MS;
 }
 

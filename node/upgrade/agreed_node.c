@@ -8,6 +8,7 @@
 #include "node/rpc/reply.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
+#include "node/state/pace.h"
 #include "proto/query/halt.h"
 
 #define ASK_SOON_MS 1000 /* between two looks while something is to change, */
@@ -209,8 +210,9 @@ struct agreed_sight agreed_node_get_sight(struct agent *agent, bool ours, bool i
                    (agent->runtime && silent_ms >= GONE_MS && !runtime_sees_node(agent->runtime));
     bool answers = has_answered && !is_down;
     /* In a maintenance the operator can have stopped it, but hardly just as its next block was due. */
-    bool was_block_due = agent_is_in_maintenance(agent) &&
-                         4 * (watch->latest_ms - watch->first_ms) >= 3 * agent_pace_ms(agent);
+    bool was_block_due =
+        agent_is_in_maintenance(agent) &&
+        4 * (watch->latest_ms - watch->first_ms) >= 3 * pace_measure(agent).usual_ms;
     follow_log(agent, answers, is_starting);
     return (struct agreed_sight){.answers = answers,
                                  .stored = watch->stored,
@@ -240,7 +242,7 @@ static uint64_t estimate_head_by_signature(const struct agent *agent)
         return 0;
     place_signed(home, path);
     int64_t age_ms = stat(path, &state) == 0 ? agent_now().ms - (int64_t)state.st_mtime * 1000 : 0;
-    return height + (age_ms > 0 ? (uint64_t)(age_ms / agent_pace_ms(agent)) : 0);
+    return height + pace_estimate_blocks(pace_measure(agent), age_ms);
 }
 
 /* Returns whether the chain has probably come to the plan's height. An agent that has not seen its node yet
@@ -250,8 +252,8 @@ static bool has_height_come(const struct agent *agent)
     const struct agreed_record *record = &agent->upgrade->agreed->record;
     int64_t silent_ms = zclock_mono() - agent->upgrade->agreed->watch.latest_ms;
     uint64_t stored = agent->sight.stored, journaled = agent->found.head.n;
-    uint64_t by_clock =
-        (stored > journaled ? stored : journaled) + (uint64_t)(silent_ms / agent_pace_ms(agent));
+    uint64_t by_clock = (stored > journaled ? stored : journaled) +
+                        pace_estimate_blocks(pace_measure(agent), silent_ms);
     return by_clock >= record->plan.height ||
            (stored == 0 && estimate_head_by_signature(agent) >= record->plan.height) ||
            node_height_estimate_head(agent) >= record->plan.height;
@@ -269,7 +271,7 @@ static struct instant find_end_of_run(const struct agent *agent)
 }
 
 /* Returns whether the plan's height could not have come between the node's last block and the end of
- * its run, even at twice the pace. */
+ * its run, even at twice the busy pace. */
 static bool is_height_out_of_reach(const struct agent *agent)
 {
     const struct node_sight *node = &agent->sight;

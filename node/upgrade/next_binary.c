@@ -7,6 +7,7 @@
 #include "node/driver/binary_command.h"
 #include "node/home/places.h"
 #include "node/upgrade/internal.h"
+#include "node/state/pace.h"
 #include "proto/base/encoding.h"
 
 /* Logs a change in the readiness of the upgrade's binary. */
@@ -124,7 +125,9 @@ static int64_t estimate_time_left_ms(const struct agent *agent)
 {
     int64_t head = agent_is_ready(agent) ? (int64_t)view_head(agent_view(agent)).n : INT64_MAX;
     int64_t blocks = agent_facts(agent)->next.height - head;
-    return blocks > 0 && blocks < INT32_MAX ? blocks * agent_pace_ms(agent) : 0;
+    return blocks > 0 && blocks < INT32_MAX
+               ? blocks * pace_expect_block_ms(pace_measure(agent), blocks)
+               : 0;
 }
 
 /* Has the version of upgrade `name` compared with the running one. The image of a container that starts

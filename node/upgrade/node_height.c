@@ -6,6 +6,7 @@
 #include "node/rpc/reply.h"
 #include "node/home/places.h"
 #include "node/upgrade/internal.h"
+#include "node/state/pace.h"
 #include "proto/base/encoding.h"
 #include "proto/base/json_file.h"
 #include "proto/block/header.h"
@@ -249,15 +250,17 @@ void node_height_record_exit(struct agent *agent)
 /* --- the chain's height --- */
 
 /* Estimates by the clock how many blocks have followed `head`, if that is still the last block from
- * the journal; otherwise returns 0. The node might have reached the upgrade's height unobserved. */
+ * the journal; otherwise returns 0. The node might have reached the upgrade's height unobserved.
+ * On an idle chain that block stays the latest for minutes, which a node in sync shows. */
 static uint64_t estimate_unseen_blocks(const struct agent *agent, struct height head)
 {
     const struct view_pulse *pulse = head.n > 0 ? view_pulse(agent_view(agent), head) : NULL;
-    int64_t block_ms = agent_block_ms(agent);
-    if (!pulse || head.n != agent->found.head.n || block_ms <= 0)
+    if (!pulse || head.n != agent->found.head.n || agent_block_ms(agent) <= 0)
         return 0;
-    int64_t since_ms = instant_since(agent_now(), pulse->time);
-    return since_ms > 0 ? (uint64_t)(since_ms / block_ms) : 0;
+    const struct feed_own *own = agent_get_own_node(agent);
+    if (agent_may_idle(agent) && own->answers && !own->catching_up && own->latest.n >= head.n)
+        return 0;
+    return pace_estimate_blocks(pace_measure(agent), instant_since(agent_now(), pulse->time));
 }
 
 uint64_t node_height_estimate_head(const struct agent *agent)
@@ -280,7 +283,8 @@ struct height node_height_find_reached(const struct agent *agent)
 uint64_t node_height_bound_missed_blocks(const struct agent *agent, struct instant due)
 {
     int64_t missed_ms = due.ms - agent->sight.stored_ms;
-    return HALT_BLOCKS + (uint64_t)(missed_ms > 0 ? 2 * missed_ms / agent_pace_ms(agent) : 0);
+    return HALT_BLOCKS +
+           (uint64_t)(missed_ms > 0 ? 2 * missed_ms / pace_measure(agent).busy_ms : 0);
 }
 
 /* --- opening and closing --- */

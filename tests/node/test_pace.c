@@ -45,6 +45,19 @@ static void a_rest_does_not_set_the_busy_pace(void **state)
     assert_int_equal(pace_derive(&facts).idle_ms, EMPTY_MS);
 }
 
+static void unseen_blocks_do_not_depend_on_the_median(void **state)
+{
+    (void)state;
+    const int64_t hour_ms = 3600000;
+    struct pace_facts burst = make_even_blocks(BLOCK_MS), rest = make_even_blocks(EMPTY_MS);
+    burst.gaps_ms[3] = EMPTY_MS / 2; /* an outage shows no rest */
+    assert_int_equal(pace_estimate_blocks(pace_derive(&burst), hour_ms), 720);
+    burst.gaps_ms[3] = EMPTY_MS + BLOCK_MS;
+    assert_int_equal(pace_estimate_blocks(pace_derive(&burst), hour_ms), 26);
+    assert_int_equal(pace_estimate_blocks(pace_derive(&rest), hour_ms), 26);
+    assert_int_equal(pace_estimate_blocks(pace_derive(&rest), 10000), 2);
+}
+
 /* Returns the verdict on a node that answers and shows this for so many seconds. */
 static enum verdict judge_for(struct verdict_sight sight, int64_t seconds)
 {
@@ -82,6 +95,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_burst_does_not_set_the_idle_pace),
         cmocka_unit_test(a_rest_does_not_set_the_busy_pace),
+        cmocka_unit_test(unseen_blocks_do_not_depend_on_the_median),
         cmocka_unit_test(a_failure_counts_only_if_others_continue),
         cmocka_unit_test(a_version_passes_only_after_a_block),
     };
