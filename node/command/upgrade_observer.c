@@ -8,6 +8,7 @@
 #include "node/command/plan_risks.h"
 #include "node/command/plan_view.h"
 #include "node/command/upgrade.h"
+#include "node/upgrade/prospect.h"
 
 #define COMMAND "upgrade status"
 #define HOUR_MS 3600000
@@ -288,6 +289,7 @@ void upgrade_query_add_halt(const struct upgrade_query *query, int64_t last_bloc
     if (!stands && is_plan_due(query, last_block)) {
         json_set(status, "upgrade",
                  describe_plan(&query->plan, query->latest.chain_id, last_block, true));
+        (void)json_object_del(status, "outlook");
         stands = true;
     }
     json_set(status, "still", json_boolean(!stands));
@@ -305,6 +307,17 @@ static bool is_stalled(const struct node_view *view, const struct chain_driver *
         most_ms *= 2; /* an empty block has the time of the one before it */
     return now_ms() - view->facts->status.latest_time_ms > most_ms &&
            (rose_ms == 0 || zclock_mono() - rose_ms > most_ms);
+}
+
+/* Adds the answer before a halt, as far as a node can give it. */
+static void add_outlook(const struct node_view *view, json_t *object)
+{
+    struct fault ignored; /* without the rules of a vote, a usual time to cancel is assumed */
+    if (!view->by_height && view->facts->next.present)
+        (void)!session_ask(view->session, CHAIN_PROPERTIES, NULL, &ignored);
+    struct prospect prospect = prospect_collect_from_node(view->facts, (struct instant){now_ms()});
+    json_set(object, "outlook", prospect_build_json(&prospect));
+    prospect_free(&prospect);
 }
 
 /* Queries the chosen node, and adds the chain's state and its current and next upgrade to
@@ -331,6 +344,8 @@ static bool add_chain_status(struct node_view *view, json_t *object, struct faul
                                              describe_current_upgrade(view), "plan",
                                              voted_upon ? json_object() : json_null(), "upgrade",
                                              describe_next_upgrade(view, halted)));
+    if (!halted && !driver->watches_only)
+        add_outlook(view, object);
     if (!view->by_height && !halted && !view->query->config->watches) /* it can be much to read */
         json_set(object, "loss",
                  plan_risks_describe_loss(view->session, view->query->config->settings,

@@ -5,6 +5,7 @@
 
 #include "node/base/json_value.h"
 #include "node/upgrade/internal.h"
+#include "node/upgrade/readiness.h"
 
 #define LISTED_MAX 100                      /* of each part */
 #define CANCEL_MS (INT64_C(30) * 60 * 1000) /* where people, and no voting time, set the pace */
@@ -33,13 +34,15 @@ static void add_listed_validators(struct prospect *prospect, enum outlook_part p
         add_validator(prospect, part, json_copy(json_array_get(list, i)));
 }
 
-static void collect_at_height(const json_t *upgrade, struct prospect *prospect)
+static void collect_at_height(const struct agent *agent, const json_t *upgrade,
+                              struct prospect *prospect)
 {
-    const json_t *sums = json_object_get(upgrade, "readiness");
+    json_t *sums = readiness_count(agent, upgrade);
     if (!sums)
         return;
     prospect->name = in_text(upgrade, "name");
     prospect->is_scheduled = true;
+    prospect->is_by_trustees = strcmp(in_text(upgrade, "kind"), "agreed") != 0;
     prospect->timing.cancel_ms = CANCEL_MS;
     add_listed_validators(prospect, OUTLOOK_UNPREPARED,
                           json_object_get(sums, "not_ready_validators"));
@@ -47,6 +50,7 @@ static void collect_at_height(const json_t *upgrade, struct prospect *prospect)
     prospect->tally.power[OUTLOOK_READY] = in_number(sums, "ready");
     prospect->tally.power[OUTLOOK_UNPREPARED] = in_number(sums, "not_ready");
     prospect->tally.power[OUTLOOK_SILENT] = in_number(sums, "unknown");
+    json_decref(sums);
 }
 
 /* --- a plan with a time --- */
@@ -109,13 +113,10 @@ static int64_t estimate_cancellation_ms(const struct chain_facts *facts, int64_t
 
 /* Returns a proposal that would cancel the plan before it is due, or NULL. One that has passed comes
  * first. sekaid cancels the scheduled plan whatever name the proposal has. */
-static const struct query_plan *find_cancellation(const struct agent *agent, struct instant due)
+static const struct query_plan *find_cancellation_before(const struct chain_facts *facts,
+                                                         struct instant due, int64_t last_height)
 {
-    const struct chain_facts *facts = agent_facts(agent);
     const struct query_plan *found = NULL;
-    int64_t block_ms = agent_block_ms(agent) > 0 ? agent_block_ms(agent) : 1;
-    int64_t last_height =
-        (int64_t)view_head(agent_view(agent)).n + instant_since(due, upgrade_now(agent)) / block_ms;
     for (uint32_t i = 0; i < facts->cancel_count; i++) {
         const struct query_plan *one = &facts->ballots[facts->ballot_count + i].plan;
         bool is_in_time = one->enacted_s < due.ms / 1000 && one->enacted_height < last_height;
@@ -123,6 +124,14 @@ static const struct query_plan *find_cancellation(const struct agent *agent, str
             found = one;
     }
     return found;
+}
+
+static const struct query_plan *find_cancellation(const struct agent *agent, struct instant due)
+{
+    int64_t block_ms = agent_block_ms(agent) > 0 ? agent_block_ms(agent) : 1;
+    int64_t last_height =
+        (int64_t)view_head(agent_view(agent)).n + instant_since(due, upgrade_now(agent)) / block_ms;
+    return find_cancellation_before(agent_facts(agent), due, last_height);
 }
 
 static void collect_at_time(const struct agent *agent, struct prospect *prospect)
@@ -188,14 +197,58 @@ bool prospect_is_overtaken(const struct agent *agent)
 
 struct prospect prospect_collect(const struct agent *agent, const json_t *upgrade)
 {
-    struct prospect prospect = {.own = OUTLOOK_OUTSIDE};
+    struct prospect prospect = {.own = OUTLOOK_OUTSIDE, .lacks_gossip = !agent->gossip};
     if (!agent->upgrade || !agent_is_ready(agent) || agent->follow.halted || agent->life.suspended)
         return prospect;
     if (agent->upgrade->timed)
         collect_at_time(agent, &prospect);
     else if (in_number(upgrade, "height") > (int64_t)view_head(agent_view(agent)).n)
-        collect_at_height(upgrade, &prospect);
+        collect_at_height(agent, upgrade, &prospect);
     prospect.outlook = outlook_decide(&prospect.tally);
+    return prospect;
+}
+
+/* Adds what KIRA's votes mean for each validator. All that are active have the same power. */
+static void add_votes_from_node(const struct chain_facts *facts, struct prospect *prospect)
+{
+    const struct chain_ballot *ballot = plan_find_ballot(facts, &facts->next);
+    prospect->tally.are_votes_unknown = !ballot;
+    for (uint32_t i = 0; ballot && i < facts->record_count; i++) {
+        const struct query_record *record = &facts->records[i];
+        const struct outlook_validator validator = {
+            .is_in_set = record->status == COORD_ACTIVE,
+            .is_inactive = record->status == COORD_INACTIVE,
+            .lacks_yes = chain_vote_missing(ballot, record->account)};
+        add_validator(prospect, outlook_classify(&validator),
+                      json_pack("{s:o, s:o, s:i, s:b}", "moniker", json_text(record->moniker),
+                                "address", json_hex(record->consensus, ADDRESS_SIZE), "power",
+                                validator.is_in_set, "me", false));
+    }
+}
+
+struct prospect prospect_collect_from_node(const struct chain_facts *facts, struct instant now)
+{
+    const struct query_plan *plan = &facts->next;
+    struct prospect prospect = {.own = OUTLOOK_OUTSIDE,
+                                .is_scheduled = true,
+                                .lacks_agent = true,
+                                .has_time = plan->height <= 0};
+    if (!plan->present)
+        return prospect;
+    if (prospect.has_time) {
+        const struct instant due = chain_upgrade_time(plan);
+        const struct query_plan *cancellation = find_cancellation_before(facts, due, INT64_MAX);
+        prospect.timing.left_ms = instant_since(due, now);
+        prospect.timing.cancel_ms = estimate_cancellation_ms(facts, 0);
+        if (prospect.timing.left_ms <= 0)
+            return prospect;
+        prospect.cancellation = cancellation ? cancellation->proposal : 0;
+        if (!cancellation || !cancellation->vote_over) /* its blocks might come in time or not */
+            add_votes_from_node(facts, &prospect);
+    }
+    prospect.outlook = outlook_decide(&prospect.tally);
+    if (!prospect.has_time || plan_get_method(plan) == METHOD_HALT || prospect.outlook.is_fatal)
+        prospect.name = plan->name;
     return prospect;
 }
 

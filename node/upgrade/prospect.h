@@ -11,6 +11,7 @@
 #define PROSPECT_TEXT_MAX 1100
 
 struct agent;
+struct chain_facts;
 
 struct prospect {
     const char *name; /* of the upgrade; NULL: there is nothing to answer */
@@ -19,6 +20,9 @@ struct prospect {
     struct outlook_timing timing; /* `left_ms` is set only if `has_time` */
     bool has_time;                /* the plan has a time, and validators vote on it */
     bool is_scheduled;
+    bool is_by_trustees; /* they have approved the plan, and can only replace it */
+    bool lacks_gossip;
+    bool lacks_agent;                   /* only a node was asked */
     uint64_t cancellation;              /* an open proposal that would cancel the plan, or 0 */
     enum outlook_part own;              /* of this validator */
     json_t *called[OUTLOOK_PART_COUNT]; /* the first validators of each part, or NULL */
@@ -27,6 +31,8 @@ struct prospect {
 /* Collects the facts, and decides. `upgrade` is the result of upgrade_json(), and is borrowed until
  * prospect_free(). */
 struct prospect prospect_collect(const struct agent *agent, const json_t *upgrade);
+/* Does the same for the scheduled plan with what a node tells, and borrows `facts`. */
+struct prospect prospect_collect_from_node(const struct chain_facts *facts, struct instant now);
 void prospect_free(struct prospect *prospect);
 
 /* Returns whether KIRA's plan is due. The answer has then neither ended nor changed. */
@@ -40,6 +46,8 @@ const char *prospect_describe(const struct prospect *prospect, const char *hint,
                               char text[PROSPECT_TEXT_MAX]);
 /* Returns the command that this host's operator types first. */
 struct shell_line prospect_advise(const struct prospect *prospect);
+/* Returns the key outlook as a new value, which is null if there is nothing to answer. */
+json_t *prospect_build_json(const struct prospect *prospect);
 /* Adds the keys outlook, loss and lost to a status or a page's state, which has the key upgrade. */
 void prospect_add_to_status(const struct agent *agent, json_t *status);
 

@@ -27,11 +27,18 @@ static const struct cause {
 };
 #define CAUSE_COUNT (sizeof causes / sizeof *causes)
 
+static bool can_hear_reports(const struct prospect *prospect)
+{
+    if (prospect->lacks_agent || prospect->lacks_gossip)
+        return false;
+    return !prospect->has_time || prospect->timing.expects_reports;
+}
+
 /* Returns whether the validators of this part are worth naming. If this agent could hear no report,
  * a missing one says nothing about them. */
 static bool is_cause_named(const struct prospect *prospect, enum outlook_part part)
 {
-    if (part == OUTLOOK_SILENT && prospect->has_time && !prospect->timing.expects_reports)
+    if (part == OUTLOOK_SILENT && !can_hear_reports(prospect))
         return false;
     return prospect->tally.count[part] > 0 &&
            !(part == OUTLOOK_LEAVING && prospect->timing.is_vote_open);
@@ -87,6 +94,10 @@ static void write_answer(FILE *out, const struct prospect *prospect)
         fputs("its vote is still open", out);
     else if (outlook->is_fatal)
         fputs("the chain will stop for good", out);
+    else if (prospect->lacks_agent)
+        fputs("a node cannot tell which hosts are ready; `stagger upgrade status` next to an agent "
+              "can",
+              out);
     else if (!prospect->is_scheduled)
         fputs("agents report once the plan is scheduled", out);
     else
@@ -94,7 +105,9 @@ static void write_answer(FILE *out, const struct prospect *prospect)
                 outlook->ready, outlook->total, outlook->needed);
     if (!prospect->is_scheduled || outlook->answer != OUTLOOK_NOT_KNOWN)
         return;
-    if (prospect->has_time && !prospect->timing.expects_reports)
+    if (prospect->lacks_gossip)
+        fputs("; this agent hears no reports, since its gossip is off", out);
+    else if (!prospect->lacks_agent && !can_hear_reports(prospect))
         fputs("; this agent hears no reports", out);
     if (prospect->tally.are_votes_unknown)
         fputs("; the votes could not be read", out);
@@ -121,7 +134,11 @@ static void write_way_out(FILE *out, const struct prospect *prospect)
 {
     const struct shell_line cancel = advise_cancellation(prospect);
     char line[SHELL_TEXT_MAX];
-    if (!prospect->has_time)
+    if (prospect->is_by_trustees)
+        fputs("; otherwise the trustees have to approve a later plan with a different name: "
+              "`stagger tx submit-upgrade --name NAME --height HEIGHT`",
+              out);
+    else if (!prospect->has_time)
         fputs("; otherwise the upgrade has to move to a later height", out);
     else if (*shell_write_line(&cancel, line))
         fprintf(out, "; %scancel the plan: `%s`", is_plan_bad(prospect) ? "" : "or ", line);
@@ -181,26 +198,25 @@ static json_t *list_validators_to_call(const struct prospect *prospect)
     return list;
 }
 
-static json_t *build_outlook_json(const struct agent *agent, const json_t *upgrade)
+json_t *prospect_build_json(const struct prospect *prospect)
 {
     static const char *const codes[] = {[OUTLOOK_NOT_KNOWN] = "unknown",
                                         [OUTLOOK_WILL_CONTINUE] = "continues",
                                         [OUTLOOK_WILL_NOT] = "stops"};
     char text[PROSPECT_TEXT_MAX];
-    struct prospect prospect = prospect_collect(agent, upgrade);
-    json_t *object = json_null();
-    if (prospect.name)
-        object = json_pack("{s:o, s:s, s:o, s:o}", "name", json_text(prospect.name), "answer",
-                           codes[get_shown_answer(&prospect)], "text",
-                           json_text(prospect_describe(&prospect, "", text)), "call",
-                           list_validators_to_call(&prospect));
-    prospect_free(&prospect);
-    return object;
+    if (!prospect->name)
+        return json_null();
+    return json_pack("{s:o, s:s, s:o, s:o}", "name", json_text(prospect->name), "answer",
+                     codes[get_shown_answer(prospect)], "text",
+                     json_text(prospect_describe(prospect, "", text)), "call",
+                     list_validators_to_call(prospect));
 }
 
 void prospect_add_to_status(const struct agent *agent, json_t *status)
 {
-    json_set(status, "outlook", build_outlook_json(agent, json_object_get(status, "upgrade")));
+    struct prospect prospect = prospect_collect(agent, json_object_get(status, "upgrade"));
+    json_set(status, "outlook", prospect_build_json(&prospect));
+    prospect_free(&prospect);
     json_set(status, "loss", loss_describe_coming(agent));
     json_set(status, "lost", loss_list_past(agent));
 }

@@ -17,11 +17,11 @@
 
 /* --- this agent's word --- */
 
-/* Returns whether agents tell each other about this upgrade. One that is only proposed has no
- * binary to prepare yet. */
-static bool is_gossiped_upgrade(const struct agent *agent, const json_t *upgrade)
+/* Returns whether a height is set for this upgrade. One that is only proposed has no binary to
+ * prepare yet. */
+static bool is_upgrade_at_height(const struct agent *agent, const json_t *upgrade)
 {
-    return agent->gossip && !agent->upgrade->timed && in_number(upgrade, "height") > 0 &&
+    return !agent->upgrade->timed && in_number(upgrade, "height") > 0 &&
            strcmp(in_text(upgrade, "kind"), "proposed") != 0;
 }
 
@@ -66,7 +66,7 @@ static struct statement build_own_statement(const struct agent *agent, const jso
 
 void readiness_write_record(const struct agent *agent, const json_t *upgrade, struct record *record)
 {
-    if (!is_gossiped_upgrade(agent, upgrade))
+    if (!agent->gossip || !is_upgrade_at_height(agent, upgrade))
         return;
     const struct statement statement = build_own_statement(agent, upgrade);
     statement_write(&statement, record);
@@ -170,11 +170,12 @@ static json_t *describe_sums(json_int_t ready, const struct share *not_ready,
         unknown->validators);
 }
 
-void readiness_add_sums(const struct agent *agent, json_t *upgrade)
+/* Returns a new object with the keys readiness and programs, or NULL if no such upgrade is ahead. */
+static json_t *sum_voices(const struct agent *agent, const json_t *upgrade)
 {
-    if (!is_gossiped_upgrade(agent, upgrade) || in_bool(upgrade, "stands") ||
+    if (!is_upgrade_at_height(agent, upgrade) || in_bool(upgrade, "stands") ||
         !agent_is_ready(agent))
-        return;
+        return NULL;
     struct share not_ready = {.validators = json_array()}, unknown = {.validators = json_array()};
     struct binary_groups binaries = {0};
     json_int_t ready = 0;
@@ -194,7 +195,24 @@ void readiness_add_sums(const struct agent *agent, json_t *upgrade)
         binary_groups_add(&binaries, voice->statement.program, voice->validator->power, who);
     }
     free(voices);
-    json_set(upgrade, "readiness", describe_sums(ready, &not_ready, &unknown));
-    json_set(upgrade, "programs",
-             binary_groups_finish(&binaries, ready_get_digest(agent->upgrade->program.ready)));
+    return json_pack(
+        "{s:o, s:o}", "readiness", describe_sums(ready, &not_ready, &unknown), "programs",
+        binary_groups_finish(&binaries, ready_get_digest(agent->upgrade->program.ready)));
+}
+
+void readiness_add_sums(const struct agent *agent, json_t *upgrade)
+{
+    json_t *sums = agent->gossip ? sum_voices(agent, upgrade) : NULL;
+    if (sums)
+        (void)json_object_update_new(upgrade, sums);
+}
+
+json_t *readiness_count(const struct agent *agent, const json_t *upgrade)
+{
+    if (agent->gossip)
+        return json_incref(json_object_get(upgrade, "readiness"));
+    json_t *sums = settings_watches_only(agent->settings) ? NULL : sum_voices(agent, upgrade);
+    json_t *readiness = json_incref(json_object_get(sums, "readiness"));
+    json_decref(sums);
+    return readiness;
 }

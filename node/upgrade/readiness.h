@@ -8,7 +8,7 @@
  *     unknown     no recent word about this plan: it has no agent, an older one, or one that cannot
  *                 see the node's versions
  *
- * It only informs: the chain halts at the height whoever is ready. In both functions, `upgrade` is
+ * It only informs: the chain halts at the height whoever is ready. In these functions, `upgrade` is
  * the result of upgrade_json(), and they do nothing unless it is such an upgrade. */
 #ifndef STAGGER_NODE_UPGRADE_READINESS_H
 #define STAGGER_NODE_UPGRADE_READINESS_H
@@ -24,6 +24,9 @@ void readiness_write_record(const struct agent *agent, const json_t *upgrade,
 
 /* Adds the keys readiness and programs to `upgrade`, unless the chain has halted for it. */
 void readiness_add_sums(const struct agent *agent, json_t *upgrade);
+
+/* Returns the key readiness as a new object, or NULL. Without gossip it has only this host's word. */
+json_t *readiness_count(const struct agent *agent, const json_t *upgrade);
 
 /* Reads what a validator's agent says now about the plan with this id, of any kind of upgrade. Returns false, with the word ROLL_SILENT, if
  * it says nothing about it, or has been silent for long (coord/source.h). */

@@ -43,10 +43,11 @@ class Case(unittest.TestCase):
             node.terminate()
             node.wait()
 
-    def start_agent(self, more: dict[str, str | None] | None = None) -> Agent:
+    def start_agent(self, more: dict[str, str | None] | None = None, number: int = 0) -> Agent:
         without_account = {"account.key_file": None} if self.net.chain == "cosmos" else {}
-        agent: Agent = self.enterContext(Agent(self.net, 0, {
-            "chain.id": None, "chain.others": ", ".join(self.net.urls[1:3]), "limits.retry": None,
+        others = self.net.urls[number + 1:number + 3]
+        agent: Agent = self.enterContext(Agent(self.net, number, {
+            "chain.id": None, "chain.others": ", ".join(others), "limits.retry": None,
             "charter.block_time": None, "runtime.driver": "process", "process.home": self.home,
             "process.name": "node", "process.args": f"start --home {self.home}",
             "process.on_stop": "stop", **without_account, **(more or {})}))
