@@ -11,6 +11,7 @@
 #include "node/upgrade/upgrade.h"
 #include "node/guard/guard.h"
 #include "node/state/permit.h"
+#include "node/status/planned.h"
 
 #define SET(reason) (UINT64_C(1) << (reason))
 
@@ -234,6 +235,7 @@ static struct agent_reason explain_wait_in_queue(const struct agent *agent)
 
 /* --- out of the set, and returning --- */
 
+#define TAKEN_MS 15000 /* in which a transaction that a node has taken causes a block */
 #define AGAIN_MAX (TURNS_TIME_MAX + 20)
 
 /* Writes "; tried again at 2026-12-22T07:00:30Z", or "". It is a fixed time, because watchers
@@ -309,6 +311,12 @@ static struct agent_reason explain_return_delay(const struct agent *agent,
     if (!agent->core.own.known && !agent_is_follower(agent))
         return reason_format("self", false,
                              "no node has reported its status yet; asking again every second");
+    if (planned_return_needs_block(agent) && agent->send.sent_ms > agent->follow.block_seen_ms &&
+        zclock_mono() - agent->send.sent_ms >= TAKEN_MS)
+        return reason_format("node", false,
+                             "a node that has just started takes no transaction before its next "
+                             "block, which can be ten minutes away; the agent then returns by "
+                             "itself, and with chain.others it need not wait");
     if (agent->core.memory.state != COORD_SYNCING)
         return nothing;
     if (node->reachable && node->key_matches && !node->catching_up && !node->lag)

@@ -6,6 +6,7 @@
 #include "node/status/alarm.h"
 #include "node/status/concern.h"
 #include "node/status/status.h"
+#include "node/state/pace.h"
 
 #define AROUND_BLOCKS 12 /* that a turn takes in addition to its work */
 #define AROUND_MS 5000
@@ -25,13 +26,28 @@ static bool awaits_only_blocks(const struct agent *agent)
     return work->task == WORK_RETURN && status_node_answers(agent);
 }
 
+bool planned_return_needs_block(const struct agent *agent)
+{
+    enum coord_state state = agent->core.memory.state;
+    return (state == COORD_UNPAUSING || state == COORD_SETTLING) && agent_is_ready(agent) &&
+           !settings_watches_only(agent->settings) && !agent_in_set(agent) &&
+           rpc_endpoint_count(agent->rpc) == 1 && status_node_answers(agent) &&
+           pace_is_uneven(pace_measure(agent));
+}
+
 /* Returns the time that leaving and returning take. On a chain that idles, that is long only while
  * the work waits for empty blocks. */
 static int64_t compute_around_ms(const struct agent *agent)
 {
-    int64_t pace_ms = agent_pace_ms(agent);
+    const struct pace pace = pace_measure(agent);
+    int64_t pace_ms = awaits_only_blocks(agent) ? pace.usual_ms : agent_pace_ms(agent);
     if (agent_is_follower(agent))
         return WORK_START_MS;
+    /* A node that is back needs one empty block, and its transactions cause the others. */
+    bool is_back = awaits_only_blocks(agent) && agent->alarm.work.task == WORK_RETURN &&
+                   !work_returns_from_spare(&agent->alarm.work);
+    if (planned_return_needs_block(agent) || (is_back && pace_ms >= PACE_REST_MS))
+        return pace.idle_ms + AROUND_BLOCKS * pace.busy_ms + AROUND_MS;
     if (pace_ms > BUSY_PACE_MS && !awaits_only_blocks(agent) && agent_may_idle(agent))
         pace_ms = BUSY_PACE_MS;
     return AROUND_BLOCKS * pace_ms + AROUND_MS;

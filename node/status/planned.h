@@ -44,4 +44,8 @@ bool planned_explains_absence(const struct agent *agent);
  * (P2), or HEIGHT_NONE if the view no longer has it. It needs agent_is_ready(). */
 struct height planned_find_last_block(const struct agent *agent);
 
+/* Returns whether the validator's return can have to wait for an idle chain's empty block. A node
+ * takes no transaction between its start and its next block, and this agent knows no other. */
+bool planned_return_needs_block(const struct agent *agent);
+
 #endif

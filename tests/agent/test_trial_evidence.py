@@ -54,14 +54,14 @@ class Case(unittest.TestCase):
         agent.start().runs()
         return agent
 
-    def schedule_upgrade(self, blocks: int) -> int:
+    def schedule_upgrade(self, blocks: int, node: int = 1) -> int:
         """Each of the two votes makes two blocks."""
         poll(lambda: self.net.height(1) >= 2, "the chain has made its first blocks")
         height: int = self.net.height(1) + blocks
         votes = (("propose-upgrade", "--height", str(height)), ("approve-upgrade",))
         for number, words in enumerate(votes, 1):
             subprocess.run([STAGGER, "tx", *words, "--name", PLAN, "--chain", "dcl", "--wait",
-                            "--node", self.net.urls[1],
+                            "--node", self.net.urls[node],
                             "--key-file", self.net.home_of(number) / "account.key"], check=True)
             self.net.wait_height(height - blocks + 2 * number, 1)
         return height

@@ -300,7 +300,7 @@ static void a_share_is_never_rounded_up_or_to_nothing(void **state)
 
 static void a_halt_is_told_from_a_slow_or_idle_chain(void **state)
 {
-    enum { MAY_IDLE = 1, IS_EXPECTED = 2, WAS_HALTED = 4, RAISES_ALARM = 8 };
+    enum { MAY_IDLE = 1, IS_EXPECTED = 2, WAS_HALTED = 4, RAISES_ALARM = 8, BY_HEADER = 16 };
     static const struct {
         int64_t age_s, step_s, back;
         enum look_kind kind;
@@ -321,6 +321,8 @@ static void a_halt_is_told_from_a_slow_or_idle_chain(void **state)
         {300, 200, 0, LOOK_COUNTED, JUDGED_RUNNING, MAY_IDLE}, /* it is set to make empty blocks */
         {300, 200, 10, LOOK_COUNTED, JUDGED_RUNNING, MAY_IDLE | RAISES_ALARM},
         {700, 200, 10, LOOK_COUNTED, JUDGED_HALTED, MAY_IDLE | RAISES_ALARM},
+        {700, 0, 0, LOOK_UNREADABLE, JUDGED_RUNNING, MAY_IDLE | BY_HEADER},
+        {1400, 0, 0, LOOK_UNREADABLE, JUDGED_HALTED, MAY_IDLE | BY_HEADER},
         {30, 0, 0, LOOK_UNREADABLE, JUDGED_RUNNING, 0},
         {90, 0, 0, LOOK_UNREADABLE, JUDGED_HALTED, 0},
         {90, 0, 0, LOOK_UNREADABLE, JUDGED_RUNNING, MAY_IDLE},
@@ -332,6 +334,8 @@ static void a_halt_is_told_from_a_slow_or_idle_chain(void **state)
         const struct look look = {.kind = cases[i].kind,
                                   .last_block = HEIGHT - 1,
                                   .block_born_ms = -1000 * cases[i].age_s,
+                                  .block_seen_ms =
+                                      cases[i].flags & BY_HEADER ? 0 : -1000 * cases[i].age_s,
                                   .step = CONSENSUS_PREVOTE,
                                   .step_ms = -1000 * cases[i].step_s,
                                   .tally = {.total = 100, .back = cases[i].back}};
