@@ -108,6 +108,7 @@ class Network:
         self.halts = 0
         self.on_height: Callable[[], Awaitable[None]] = lambda: asyncio.sleep(0)
         self.nodes: dict[int, Process] = {}
+        self.chain_process: Process | None = None
         self.votes = (FOLDER / "chain/signed").open("a+")
         self.signed_heights: set[int] = set()
         self.node_log = os.open("/var/log/other-nodes.log", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
@@ -137,6 +138,20 @@ class Network:
             return [DEVNET, "devnet", "program-main", str(FOLDER), software, "start", "--home", f"{FOLDER}/node/{node}", SKIP_OPTION,
                     str(self.upgrade_height)]
         return [DEVNET, "devnet", "node", "run", str(node), "--dir", str(FOLDER), "--software", software]
+
+    def start_chain(self) -> None:
+        words = self.user.launch([DEVNET, "devnet", "chain", "run", "--dir", FOLDER])
+        self.chain_process = self.processes.spawn(words, Output(self.read_chain_line).writer)
+
+    async def set_empty_blocks(self, interval: str) -> str:
+        """Restarts the process that makes blocks with this interval, and returns the old one."""
+        assert self.chain_process
+        file = FOLDER / "settings.json"
+        settings = json.loads(file.read_text())
+        file.write_text(json.dumps(settings | {"empty_blocks": interval}))
+        await self.chain_process.stop(BLOCK_S)
+        self.start_chain()
+        return str(settings["empty_blocks"])
 
     def start_nodes(self) -> None:
         """Starts the other nodes that are down, unless they keep the chain halted."""
@@ -234,5 +249,5 @@ def start_network(chain: Chain, processes: Processes, recorder: Recorder, user: 
     shutil.copytree(TEMPLATE / "net", FOLDER, symlinks=True)
     network = Network(chain, processes, recorder, user, VALIDATORS if chain.has_sentry else 0)
     user.give_tree(FOLDER)
-    processes.spawn(user.launch([DEVNET, "devnet", "chain", "run", "--dir", FOLDER]), Output(network.read_chain_line).writer)
+    network.start_chain()
     return network

@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from . import mishaps, troubles
+from . import idle_steps, mishaps, troubles
 from .ending import follow_advice, repair_by_hand
 from .history import FOREVER, Actor, Event, Version
 from .host.agent import CONFIG
@@ -417,6 +417,9 @@ STEPS = {
                                {"fault": troubles.FAULTS, "seconds": (330,)}),
     "start the old unit": StepKind(troubles.start_old_unit, 0, {"seconds": (120,)}),
     "mistype the node's settings": StepKind(troubles.mistype_settings, 0, {"seconds": (240,)}),
+    "let the chain rest": StepKind(idle_steps.let_chain_rest, 0, {"seconds": (880,)},
+                                   chains=("dcl-idle",)),
+    "install an upgrade early": StepKind(idle_steps.install_upgrade_early, 0, chains=("dcl-idle",)),
     "withdraw a plan": StepKind(withdraw_plan, 0, {"way": ("cancelled", "fixed", "renamed"), "holds": (True, True, False), "seconds": (300, 10)},
                                 chains=(VOTING,)),
 }

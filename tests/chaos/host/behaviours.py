@@ -109,5 +109,6 @@ BEHAVIOURS = {
     "signs nothing": Behaviour(sign_nothing, False, 1),
     "signs a third": Behaviour(sign_a_third, False, 2),
     "wrong app hash": Behaviour(compute_wrong_hash, False, 2),
+    "comes early": Behaviour(work, False, 0),  # it has the handler of a plan that is not due
     "fills the disk": Behaviour(fill_disk, False, 1, (3, 40)),
 }
