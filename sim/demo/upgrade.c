@@ -15,8 +15,8 @@
 #define TRIAL 60   /* blocks that prove an attempt, coord/UPGRADE.md */
 #define AHEAD_S 50 /* until a plan's time: enough to vote and for all agents to see it */
 #define SHOWN_BLOCKS 4
-#define PATIENCE_S 150 /* from the plan's time until the upgrade must be final */
-#define STAGE_MS 250   /* between two points of the chart */
+#define PATIENCE_S 90 /* from the plan's time until the upgrade is final, apart from its blocks */
+#define STAGE_MS 250  /* between two points of the chart */
 #define GOOD "v0.4.14"
 #define BAD "v0.4.15-no-start"
 
@@ -236,11 +236,16 @@ bool demo_upgrade_begin(struct demo *demo)
     *upgrade = (struct demo_upgrade){.begun_ms = zclock_mono(),
                                      .from = (uint32_t)(on - demo->chains),
                                      .to = (uint32_t)(on - demo->chains)};
-    upgrade->due_s = time(NULL) + AHEAD_S;
+    /* The second halt must come after the first upgrade's trial, however slow the blocks are. */
+    int64_t trial_s = TRIAL * (int64_t)demo->options.number[DEMO_BLOCK_TIME] / 1000;
+    int64_t ahead_s = AHEAD_S;
+    if (demo->upgrade > 0 && trial_s * 5 / 3 > ahead_s)
+        ahead_s = trial_s * 5 / 3;
+    upgrade->due_s = time(NULL) + ahead_s;
     for (uint32_t i = 0; i < demo->count; i++)
         demo->nodes[i].asked = demo->nodes[i].has_failed = false;
     refresh_progress(demo);
-    demo->limit_ms = upgrade->begun_ms + (AHEAD_S + PATIENCE_S) * INT64_C(1000);
+    demo->limit_ms = upgrade->begun_ms + (ahead_s + PATIENCE_S + 2 * trial_s) * INT64_C(1000);
     demo->phase = DEMO_VOTING;
     return true;
 }
