@@ -58,6 +58,26 @@ class Page(unittest.TestCase):
         self.assertIn("Version v1 is installed", text)
         self.assertNotIn("runs", text)
 
+    def test_gaps_have_a_legend_and_names_stay_whole(self) -> None:
+        name = "sentry-helsinki-02"
+        text = self.show(make_state(signs="11..11") | {
+            "headline": f"it waits for {name}", "group": [{"name": name, "state": "trial"}]})
+        self.assertIn("It was in the set for 4 of the last 6 blocks, and signed all of those", text)
+        self.assertRegex(text, r"signed\s+not in the set")
+        self.browser.shape(WIDTHS[0])
+        for part in ("#verdict .word", "#group bdi"):
+            height = self.browser.evaluate(f"document.querySelector('{part}').offsetHeight")
+            self.assertLess(height, 35, "more than one line")
+
+    def test_an_upgrade_says_each_thing_once_and_calls_old_blocks_old(self) -> None:
+        news = "the chain has made its first blocks"
+        upgrade = {"name": "v2", "stands": True, "text": f"upgrade v2, attempt 1: {news}"}
+        text = self.show(make_state() | {"self": 0, "upgrade": upgrade, "headline": "v2 is undone",
+                                         "concerns": [concern("warning", f"v2 is undone: {news}")]})
+        self.assertEqual(text.lower().count(news), 1)
+        self.assertIn("last old block 9", text)
+        self.assertNotIn("signed", text)
+
     def test_the_fleet_cuts_nothing_and_has_no_empty_column(self) -> None:
         url, reason = "http://validator-7.frankfurt.example.org:26680", "its agent does not answer: " + "a long reason " * 12 + "ends here"
         down = answer("anna", concern("critical", "its node is down")) | {"chain_id": "a-rather-long-chain-id-7", "on_trial": True}
