@@ -37,7 +37,7 @@ static void warn_of_pending_upgrade(const struct agent *agent, const char *targe
     shell_quote_word(name, word);
     json_array_append_new(
         list, json_sprintf("upgrade %s is pending, and this request installs %s before it. If that "
-                           "is the upgrade's version, run `stagger cancel`, and bring it with "
+                           "is the upgrade's version, run `stagger cancel`, and prepare it with "
                            "`stagger upgrade prepare --name %s %s`",
                            word, target, word,
                            runtime_traits(agent->runtime)->takes_image ? "--image IMAGE"
@@ -53,7 +53,7 @@ static void warn_of_no_way_back(const struct agent *agent, json_t *list)
     if (runtime_traits(agent->runtime)->runs_commands &&
         !settings_given(agent->settings, SETTING_COMMAND_RESTORE))
         json_array_append_new(
-            list, json_string("there is no way back, as command.restore is not set: if this "
+            list, json_string("this cannot be undone, as command.restore is not set: if this "
                               "version fails, a rollback starts it again"));
 }
 

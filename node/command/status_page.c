@@ -551,7 +551,7 @@ static void print_group(FILE *out, const json_t *group, const char *why)
     if (in_bool(group, "versions_alike"))
         print_labeled_line(out, "",
                            "the new version cannot be told from the old one over RPC, "
-                           "so a rollback on another member can go unnoticed");
+                           "so a rollback on a different member can go unnoticed");
 }
 
 /* Returns whether gossip explains something: the agents wait for each other in a halt, their news

@@ -230,10 +230,9 @@ static bool report_awaited_signature(const struct agent *agent, struct concerns 
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         const char *about = concern_find_recent(agent, kinds[i]);
         struct concern *concern =
-            about
-                ? concern_add(all, kinds[i], MESSAGE_WARNING, about, 0,
-                              "what kept it from signing is fixed; waiting for its first signature")
-                : NULL;
+            about ? concern_add(all, kinds[i], MESSAGE_WARNING, about, 0,
+                                "it should sign now; waiting for its first signature")
+                  : NULL;
         if (concern)
             return concern->is_recovering = true;
     }
