@@ -41,8 +41,8 @@ static struct quotation find_quotation(const char *from, const char *to)
 {
     static const struct {
         const char *opening, *closing;
-    } forms[] = {
-        {"its last line: ", "; "}, {"it said: ", "; "}, {": \"", "\""}, {"logged \"", "\""}};
+    } forms[] = {{"its last line: ", "; "}, {"it said: ", "; "},         {": \"", "\""},
+                 {"logged \"", "\""},       {"CONSENSUS FAILURE", "; "}, {"panic: ", "; "}};
     for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
         const char *begin = strstr(from, forms[i].opening), *end = to;
         if (!begin || begin >= to)

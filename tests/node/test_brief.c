@@ -39,8 +39,11 @@ static void test_a_long_text_gets_a_command(void **state)
 
 static void test_a_quotation_stays_in_one_piece(void **state)
 {
-    static const char *const forms[][2] = {
-        {"its last line: ", ""}, {"it said: ", ""}, {"\"", "\""}};
+    static const char *const forms[][2] = {{"its last line: ", ""},
+                                           {"it said: ", ""},
+                                           {"CONSENSUS FAILURE!!! ", ""},
+                                           {"panic: ", ""},
+                                           {"\"", "\""}};
     static const char words[] = "failed to load: version 7; it is pruned. See `help: err=\"a; b\"";
     const struct shell_line remedy = SHELL_LINE("stagger", "reboot");
     (void)state;
