@@ -20,6 +20,7 @@
 #include "node/upgrade/upgrade.h"
 #include "proto/base/bech32.h"
 #include "node/guard/guard.h"
+#include "node/state/pace.h"
 
 #define LISTED_MAX 100 /* entries of a list; how many there are is told beside it */
 
@@ -142,6 +143,9 @@ static json_t *chain_json(const struct agent *agent, const struct validator_stat
         "signing", stand->set == SET_SIGNING, "still", stand->still, "place",
         number_if(stand->place > 0, stand->place), "permit", stand->permit, "draw",
         draw_json(agent));
+    int64_t usual_ms = pace_measure(agent).usual_ms;
+    if (agent_may_idle(agent) && usual_ms >= PACE_REST_MS)
+        json_set(object, "idle_block_ms", json_integer(usual_ms));
     json_object_update_new(object, down_json(agent));
     json_object_update_new(object, agent_boundary_json(agent));
     return object;

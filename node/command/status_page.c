@@ -400,7 +400,10 @@ static void print_chain(FILE *out, const json_t *status_json)
     bool still = in_bool(status_json, "still"); /* no blocks, so later outages do not show */
     if (!json_is_integer(json_object_get(status_json, "head")))
         return;
-    if (!still)
+    if (!still && in_number(status_json, "idle_block_ms") > 0)
+        snprintf(pace, sizeof pace, "a block every %.0f min while idle",
+                 (double)in_number(status_json, "idle_block_ms") / 60000);
+    else if (!still)
         snprintf(pace, sizeof pace, "a block every %.1f s",
                  (double)in_number(status_json, "block_ms") / 1000);
     print_labeled_line(out, "chain",

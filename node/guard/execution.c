@@ -69,8 +69,19 @@ bool guard_shows_failure(const struct agent *agent)
            guard_is_behind_resting_chain(agent);
 }
 
+/* Returns whether peers have executed the block that the node has only stored. After an empty block
+ * that is all the evidence for ten minutes, since no second block follows it. */
+static bool have_peers_executed_more(const struct agent *agent)
+{
+    const struct height_report *peers = &agent->guard.progress.peers;
+    return does_chain_rest(agent) && sight_is_fresh(agent) && agent->sight.applied > 0 &&
+           agent->sight.applied < agent->sight.stored && witness_is_fresh(peers) &&
+           peers->height > agent->sight.stored;
+}
+
 bool guard_has_failed_alone(const struct agent *agent)
 {
     return agent->guard.cause.line.kind == FAILURE_CONSENSUS && !is_halt_planned(agent) &&
-           !guard_is_signer_away(agent) && is_anyone_beyond(agent);
+           !guard_is_signer_away(agent) &&
+           (is_anyone_beyond(agent) || have_peers_executed_more(agent));
 }

@@ -197,7 +197,10 @@ bool prospect_is_overtaken(const struct agent *agent)
 
 struct prospect prospect_collect(const struct agent *agent, const json_t *upgrade)
 {
-    struct prospect prospect = {.own = OUTLOOK_OUTSIDE, .lacks_gossip = !agent->gossip};
+    struct prospect prospect = {.own = OUTLOOK_OUTSIDE,
+                                .lacks_gossip = !agent->gossip,
+                                .is_alone =
+                                    agent->gossip && gossip_stats(agent->gossip).bound == 0};
     if (!agent->upgrade || !agent_is_ready(agent) || agent->follow.halted || agent->life.suspended)
         return prospect;
     if (agent->upgrade->timed)

@@ -22,6 +22,7 @@ struct prospect {
     bool is_scheduled;
     bool is_by_trustees; /* they have approved the plan, and can only replace it */
     bool lacks_gossip;
+    bool is_alone;                      /* it has gossip, and no connection to another agent */
     bool lacks_agent;                   /* only a node was asked */
     uint64_t cancellation;              /* an open proposal that would cancel the plan, or 0 */
     enum outlook_part own;              /* of this validator */

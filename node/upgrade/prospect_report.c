@@ -107,6 +107,8 @@ static void write_answer(FILE *out, const struct prospect *prospect)
         return;
     if (prospect->lacks_gossip)
         fputs("; this agent hears no reports, since its gossip is off", out);
+    else if (prospect->is_alone)
+        fputs("; this agent is connected to no other", out);
     else if (!prospect->lacks_agent && !can_hear_reports(prospect))
         fputs("; this agent hears no reports", out);
     if (prospect->tally.are_votes_unknown)

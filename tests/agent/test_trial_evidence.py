@@ -101,6 +101,16 @@ class IdleChain(Case):
     def test_the_peers_show_that_a_patch_sticks(self) -> None:
         self.install_early_binary(self.start_agent({"chain.others": None}))
 
+    def test_an_empty_block_shows_that_a_patch_sticks(self) -> None:
+        agent = self.start_agent({"chain.others": None})
+        self.place_version("upgrades/early", NEW)
+        self.schedule_upgrade(5000)
+        agent.command("reboot", "--to", "early")
+        agent.says("the node is in sync; returning to the set")
+        height = self.net.height(1)
+        poll(lambda: self.net.height(1) > height, "the empty block comes", 660, 5)
+        agent.says("has failed its trial", "BINARY UPDATED BEFORE TRIGGER")
+
     def test_a_burst_brings_no_upgrade_near(self) -> None:
         agent = self.start_agent()
         self.assertEqual(agent.command("reboot", "--wait")[0], 0)

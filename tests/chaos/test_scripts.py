@@ -45,6 +45,7 @@ SCRIPTS = {
     "chaos_signer": "tests.chaos --build {build} --seeds 3712,3713,3718,3723,3726 --no-shrink",
     "chaos_old_faults": "tests.chaos --build {build} --released 6ac7082 --seeds 3532,3534,3591,100009,2000295,2001194 --no-shrink "
                         "--expect key-watched,fresh-evidence,converges,version-is-content,placed-whole,plan-owns-request",
+    "chaos_idle": PLAY_SEEDS + "3953,3955,3956,3957,3960",
     "chaos_troubles": PLAY_SEEDS + "3801-3816",
     "chaos_old_troubles": PLAY_SEEDS + "3804,3805,3809,3813 --released b18bf1b --expect "
                           "work-hides-nothing,stopped-is-seen,"
