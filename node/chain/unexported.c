@@ -8,11 +8,12 @@
 #include "node/chain/session.h"
 
 #define PREFIXES_MAX 3
-#define MODULE(name) name, "/store/" name "/subspace"
+#define PART(name, store) name, store, "/store/" store "/subspace"
+#define MODULE(name) PART(name, name)
 
 /* The prefixes leave out what even an unused chain has, such as a block's list of executions. */
 static const struct module {
-    const char *name, *path, *records;
+    const char *name, *store, *path, *records;
     const char *prefixes[PREFIXES_MAX];
     /* For a module that is exported in part: a piece of the missing fields' names. */
     const char *field;
@@ -28,38 +29,48 @@ static const struct module {
      {"\x03", "\x04", "\x05"},
      "last_"},
     {MODULE("customgov"), "polls", {"\x06"}, "poll"},
+    {PART("council", "customgov"), "councilors' seats and ranks", {"\x20"}, "councilor"},
 };
 #define MODULE_COUNT ((uint32_t)(sizeof modules / sizeof *modules))
 #define QUESTION_COUNT (MODULE_COUNT * PREFIXES_MAX)
 
 /* --- asking a node --- */
 
-/* Builds the question with this number. Returns false if its module has fewer prefixes. */
-static bool build_question(uint32_t number, struct query *query)
+/* Builds the next question that can still show something, from `*number` on, and sets `*number` to
+ * it. Returns false if none is left. */
+static bool build_next_question(uint32_t found, uint32_t *number, struct query *query)
 {
-    const struct module *module = &modules[number / PREFIXES_MAX];
-    const char *prefix = module->prefixes[number % PREFIXES_MAX];
-    if (!prefix)
-        return false;
-    *query = (struct query){.path = module->path, .size = strlen(prefix)};
-    memcpy(query->request, prefix, query->size);
-    return true;
+    for (; *number < QUESTION_COUNT; ++*number) {
+        uint32_t index = *number / PREFIXES_MAX;
+        const char *prefix = modules[index].prefixes[*number % PREFIXES_MAX];
+        if (!prefix || (found >> index & 1))
+            continue;
+        *query = (struct query){.path = modules[index].path, .size = strlen(prefix)};
+        memcpy(query->request, prefix, query->size);
+        return true;
+    }
+    return false;
 }
 
-/* Takes an answer with `size` bytes of records, or the text of its refusal. An earlier release of
- * sekaid lacks some of the stores. */
-static void take_answer(struct unexported *result, uint32_t number, size_t size,
-                        const char *refusal)
+/* Returns whether the RPC client has cut off an answer for its size. */
+static bool is_answer_too_large(const char *error)
 {
-    if (refusal)
-        result->is_complete &= strstr(refusal, "no such store") != NULL;
-    else if (size > 0)
+    return strstr(error, "reply is larger than") || strstr(error, "reply would take more than");
+}
+
+/* Takes an answer with `size` bytes of records, or an error. An earlier release of sekaid lacks
+ * some of the stores. */
+static void take_answer(struct unexported *result, uint32_t number, size_t size, const char *error)
+{
+    if (error ? is_answer_too_large(error) : size > 0)
         result->found |= 1U << number / PREFIXES_MAX;
+    else if (error && !strstr(error, "no such store"))
+        result->is_complete = false;
 }
 
 struct search {
     struct job job;
-    uint32_t open_count;
+    uint32_t endpoint;
     struct unexported result;
     unexported_handler *done;
     void *owner;
@@ -72,31 +83,34 @@ static void end_search(struct job *job)
     search.done(search.owner, search.result);
 }
 
+static query_handler on_answer;
+
+static void ask_next_question(struct search *search, uint32_t number)
+{
+    struct query query;
+    if (build_next_question(search->result.found, &number, &query))
+        job_query(&search->job, "unexported records", &query, 0, search->endpoint, on_answer,
+                  number);
+    else
+        end_search(&search->job);
+}
+
 static void on_answer(struct job *job, uint32_t number, struct told *told)
 {
     struct search *search = (struct search *)job;
     take_answer(&search->result, number, told->size, told->good ? NULL : told->fault.text);
-    if (--search->open_count == 0)
-        end_search(job);
+    ask_next_question(search, number + 1);
 }
 
 static void begin_search(struct job *job)
 {
     struct search *search = (struct search *)job;
-    struct query query;
     struct fault unused;
-    uint32_t endpoint;
-    search->result.is_complete = compare_best(job->chain, &endpoint, &unused);
-    if (!search->result.is_complete) {
+    search->result.is_complete = compare_best(job->chain, &search->endpoint, &unused);
+    if (search->result.is_complete)
+        ask_next_question(search, 0);
+    else
         end_search(job);
-        return;
-    }
-    for (uint32_t i = 0; i < QUESTION_COUNT; i++) {
-        if (!build_question(i, &query))
-            continue;
-        search->open_count++;
-        job_query(job, "unexported records", &query, 0, endpoint, on_answer, i);
-    }
 }
 
 void unexported_ask(struct chain *chain, unexported_handler *done, void *owner)
@@ -110,15 +124,23 @@ void unexported_ask(struct chain *chain, unexported_handler *done, void *owner)
 struct unexported unexported_ask_now(struct session *session)
 {
     struct unexported result = {.is_complete = true};
+    uint32_t endpoint = session_facts(session)->status_at.endpoint;
     struct reply_query reply;
     struct query query;
-    for (uint32_t i = 0; i < QUESTION_COUNT; i++) {
-        if (!build_question(i, &query))
+    struct fault fault;
+    for (uint32_t i = 0; build_next_question(result.found, &i, &query); i++) {
+        json_t *answer =
+            session_call(session, "abci_query", params_query(&query, 0), endpoint, NULL, &fault);
+        bool is_read = answer && reply_query(answer, &reply, &fault);
+        json_decref(answer);
+        if (is_read) {
+            take_answer(&result, i, reply.value_size, reply.code == 0 ? NULL : reply.log);
+            reply_query_destroy(&reply);
             continue;
-        if (!session_query(session, &query, session_facts(session)->status_at.endpoint, &reply))
-            return (struct unexported){.found = result.found};
-        take_answer(&result, i, reply.value_size, reply.code == 0 ? NULL : reply.log);
-        reply_query_destroy(&reply);
+        }
+        take_answer(&result, i, 0, fault.text);
+        if (!result.is_complete)
+            break; /* each further question could keep the operator waiting as long */
     }
     return result;
 }
@@ -154,7 +176,7 @@ static bool scan_for_value(void *owner, const char *text, size_t size)
 static bool has_records(struct state *export, const struct module *module)
 {
     const struct state_part *part =
-        state_find(state_find(state_root(export), "app_state"), module->name);
+        state_find(state_find(state_root(export), "app_state"), module->store);
     for (part = part ? part->first : NULL; part; part = part->next) {
         struct value_scan scan = {.has_value = false};
         const struct state_sink sink = {scan_for_value, &scan};

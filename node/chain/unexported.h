@@ -2,7 +2,9 @@
  * so does each return that starts from a genesis.
  *
  * Most of these modules have no query that lists their records. So the node is asked for the keys
- * with a prefix in the module's store, by the Cosmos SDK's path /store/MODULE/subspace.
+ * with a prefix in the module's store, by the Cosmos SDK's path /store/MODULE/subspace. That path
+ * has no pages, so the questions are asked one at a time, a module's first record ends its
+ * questions, and an answer that is too large to be read shows that there are records.
  *
  * A set of modules is a number with one bit for each. Only their names are stored and shown. */
 #ifndef STAGGER_NODE_CHAIN_UNEXPORTED_H

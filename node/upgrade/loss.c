@@ -5,6 +5,7 @@
 
 #include "node/base/argv.h"
 #include "node/base/json_value.h"
+#include "node/state/sight.h"
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
 #include "proto/base/encoding.h"
@@ -39,6 +40,12 @@ static struct unexported read_stake(const struct plan_notes *notes)
 uint32_t loss_find_at_stake(const struct agent *agent)
 {
     return read_stake(&agent->upgrade->notes).found;
+}
+
+bool loss_is_halt_ahead(const struct agent *agent)
+{
+    return upgrade_now(agent).ms / 1000 <
+           in_number(plan_notes_get(&agent->upgrade->notes, "records"), "time");
 }
 
 json_t *loss_describe_coming(const struct agent *agent)
@@ -91,6 +98,14 @@ static void on_export_ended(void *owner, bool ok, const char *text)
     agent_changed(agent);
 }
 
+/* Returns whether the noted export is that of the running version. */
+static bool is_export_current(const struct agent *agent)
+{
+    const json_t *export = plan_notes_get(&agent->upgrade->notes, "export");
+    return !agent->runtime ||
+           strcmp(in_text(export, "version"), runtime_version(agent->runtime)) == 0;
+}
+
 /* Exports a copy of the node's data, once for each version and module that has records. It shares
  * its folder with the rehearsal, so neither begins while the other runs. */
 static void export_if_due(struct agent *agent, int64_t left_ms)
@@ -99,9 +114,9 @@ static void export_if_due(struct agent *agent, int64_t left_ms)
     const json_t *tried = json_object_get(plan_notes_get(&upgrade->notes, "export"), "tried");
     uint32_t found = unexported_from_json(
         json_object_get(plan_notes_get(&upgrade->notes, "records"), "modules"));
-    if ((found & ~unexported_from_json(tried)) == 0 || !upgrade->halt.on || !agent->runtime ||
-        !upgrade->program.has_tree || upgrade->loss.errand || upgrade->halt.rehearsal.errand ||
-        left_ms < EXPORT_LAST_MS)
+    uint32_t untried = is_export_current(agent) ? found & ~unexported_from_json(tried) : found;
+    if (untried == 0 || !upgrade->halt.on || !agent->runtime || !upgrade->program.has_tree ||
+        upgrade->loss.errand || upgrade->halt.rehearsal.errand || left_ms < EXPORT_LAST_MS)
         return;
     char variable[] = REHEARSAL_VARIABLE "=export", *environment[] = {variable, NULL};
     struct argv words = {.count = 0};
@@ -118,6 +133,7 @@ static void export_if_due(struct agent *agent, int64_t left_ms)
                                          .done = on_export_ended};
     text_fit(upgrade->loss.version, sizeof upgrade->loss.version, "%s",
              runtime_version(agent->runtime));
+    sight_request(agent); /* commands know the version only as the node reports it */
     upgrade->loss.tried = found;
     upgrade->loss.exported_ms = zclock_mono();
     upgrade->loss.errand = agent_start_child(agent, config, "upgrade.log", &fault);
@@ -165,23 +181,23 @@ static void on_records_found(void *owner, struct unexported result)
         result.is_complete = in_bool(before, "known");
     }
     plan_notes_put(&upgrade->notes, "records",
-                   json_pack("{s:o, s:b, s:o, s:b}", "name", json_text(plan->name), "fork",
-                             !plan->instate, "modules", unexported_to_json(result.found), "known",
-                             result.is_complete),
+                   json_pack("{s:o, s:I, s:b, s:o, s:b}", "name", json_text(plan->name), "time",
+                             (json_int_t)plan->upgrade_time_s, "fork", !plan->instate, "modules",
+                             unexported_to_json(result.found), "known", result.is_complete),
                    NULL);
     export_if_due(agent, left_ms);
     agent_changed(agent);
 }
 
+/* Asks for the records, and exports, when that is due. After a patch, the previous version's export
+ * counts until the next one has ended, so that the warning does not end and begin again. */
 static void follow_coming_plan(struct agent *agent)
 {
     struct upgrade *upgrade = agent->upgrade;
     const struct query_plan *plan = find_halting_plan(agent_facts(agent));
-    const json_t *export = plan_notes_get(&upgrade->notes, "export");
-    if (export && agent->runtime &&
-        strcmp(in_text(export, "version"), runtime_version(agent->runtime)) != 0)
-        plan_notes_put(&upgrade->notes, "export", NULL, NULL);
     if (!plan) {
+        if (!is_export_current(agent))
+            plan_notes_put(&upgrade->notes, "export", NULL, NULL);
         upgrade->loss.again_ms = 0;
         if (upgrade->halt.kept.memory.state == LADDER_NONE)
             plan_notes_put(&upgrade->notes, "records", NULL, NULL);

@@ -28,6 +28,10 @@ uint32_t loss_find_at_stake(const struct agent *agent);
 /* Returns the key `loss` of the status: unexported_describe(), with the upgrade's name. */
 json_t *loss_describe_coming(const struct agent *agent);
 
+/* Returns whether the time of that upgrade is still to come. An agent knows this from its start on,
+ * before it has seen whether the chain has halted. */
+bool loss_is_halt_ahead(const struct agent *agent);
+
 /* Returns whether an export is about to show if this version keeps those records after all. */
 bool loss_awaits_export(const struct agent *agent);
 

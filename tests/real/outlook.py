@@ -129,6 +129,7 @@ def create_records(fleet: AskingFleet) -> None:
     send(f"bank send v00 {owner} 30000000000ukex")
     send(f"{DAPP} --from owner")
     send(f"{CUSTODY} --from owner")
+    send("customgov councilor claim-seat --moniker node0 --from v00")
     assert list_records(fleet) == [True, True]
 
 
@@ -138,7 +139,7 @@ def switch_to(fleet: AskingFleet, name: str, proposal: int, loses: bool) -> floa
     host.type(f"tx submit-upgrade --name {name} --instate --max-enrolment-duration {ENROLMENT_S} "
               f"--upgrade-time {int(time.time()) + AHEAD_S} --wait")
     said = host.type("chain plan")
-    assert BOTH.search(said) if loses else "lose" not in said, said
+    assert BOTH.search(said) and "councilors" in said if loses else "lose" not in said, said
     host.type(f"tx vote --proposal {proposal} --option yes --wait")
     report(host.type("upgrade go"))
     host.wait_for_attempt(0)
