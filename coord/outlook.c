@@ -6,9 +6,13 @@
 enum outlook_part outlook_classify(const struct outlook_validator *validator)
 {
     assert(validator->host <= OUTLOOK_READY);
-    if (validator->is_in_set)
-        return validator->lacks_yes ? OUTLOOK_LEAVING : validator->host;
-    return validator->lacks_yes && !validator->is_inactive ? OUTLOOK_BLOCKING : OUTLOOK_OUTSIDE;
+    if (!validator->is_in_set)
+        return validator->lacks_yes && !validator->is_inactive ? OUTLOOK_BLOCKING : OUTLOOK_OUTSIDE;
+    if (validator->lacks_yes)
+        return OUTLOOK_LEAVING;
+    if (validator->host == OUTLOOK_READY && validator->is_not_signing)
+        return OUTLOOK_NOT_SIGNING;
+    return validator->host;
 }
 
 void outlook_count(struct outlook_tally *tally, enum outlook_part part, int64_t power)
@@ -24,7 +28,7 @@ struct outlook outlook_decide(const struct outlook_tally *tally)
     struct outlook outlook = {
         .ready = power[OUTLOOK_READY],
         .lacking = power[OUTLOOK_UNCONFIRMED] + power[OUTLOOK_UNPREPARED] + power[OUTLOOK_FAILED],
-        .unknown = power[OUTLOOK_SILENT] + power[OUTLOOK_UNTOLD],
+        .unknown = power[OUTLOOK_SILENT] + power[OUTLOOK_UNTOLD] + power[OUTLOOK_NOT_SIGNING],
     };
     outlook.total = outlook.ready + outlook.lacking + outlook.unknown;
     outlook.needed = 2 * outlook.total / 3 + 1;

@@ -7,7 +7,7 @@
  * three are needed. Two are ready, one has not confirmed, and one has no agent. The answer is not
  * known, since the last one might upgrade by hand.
  *
- *   O1 only hosts that have said so count as ready.
+ *   O1 only hosts that have said so count as ready, and only while their validators sign.
  *   O2 a validator of which nothing is known never makes the answer "will not", and pages no one.
  */
 #ifndef STAGGER_COORD_OUTLOOK_H
@@ -21,6 +21,7 @@
 enum outlook_part {
     OUTLOOK_SILENT,      /* no agent reports for it */
     OUTLOOK_UNTOLD,      /* its agent has the binary, and cannot report a confirmation */
+    OUTLOOK_NOT_SIGNING, /* its host is prepared, but its node might not reach the halt */
     OUTLOOK_UNCONFIRMED, /* its agent waits for its operator */
     OUTLOOK_UNPREPARED,  /* its host lacks the binary, or something else */
     OUTLOOK_FAILED,      /* the new version has failed its rehearsal there */
@@ -33,8 +34,9 @@ enum outlook_part {
 
 struct outlook_validator {
     bool is_in_set;
-    bool is_inactive; /* KIRA does not pause such a validator */
-    bool lacks_yes;   /* it could vote on the plan, and has not voted YES */
+    bool is_inactive;    /* KIRA does not pause such a validator */
+    bool is_not_signing; /* it is in the set, and has missed the latest blocks */
+    bool lacks_yes;      /* it could vote on the plan, and has not voted YES */
     /* What its agent reports: at most OUTLOOK_READY. */
     enum outlook_part host;
 };

@@ -11,7 +11,8 @@
 #define REPORTS_MS 45000 /* in which all agents have read a new plan, and have reported on it */
 
 /* Returns whether this host is the only one that lacks something, so that its own concern says it
- * all. That is not enough if it is less urgent than the network's. */
+ * all. That is not enough if it is less urgent than the network's. A download in progress
+ * raises no concern of its own, and must not hold back the page. */
 static bool is_only_own_concern(const struct prospect *prospect, enum message_level level,
                                 const struct concerns *all)
 {
@@ -21,9 +22,9 @@ static bool is_only_own_concern(const struct prospect *prospect, enum message_le
         count[OUTLOOK_UNCONFIRMED] + count[OUTLOOK_UNPREPARED] + count[OUTLOOK_FAILED] > 1)
         return false;
     for (uint32_t i = 0; i < all->count; i++)
-        if (all->list[i].kind == MESSAGE_UNREADY && all->list[i].level < level)
-            return false;
-    return true;
+        if (all->list[i].kind == MESSAGE_UNREADY)
+            return all->list[i].level >= level;
+    return level < MESSAGE_CRITICAL;
 }
 
 /* The key has no validator's name, so a change of names sends nothing. It gets longer, and is sent
@@ -81,8 +82,8 @@ void concerns_check_loss(const struct agent *agent, struct concerns *all)
 {
     char about[MESSAGE_ABOUT_MAX];
     json_t *loss = loss_describe_coming(agent);
-    if (json_array_size(json_object_get(loss, "modules")) > 0 && !agent->follow.halted &&
-        !agent->life.suspended && !loss_awaits_export(agent)) {
+    if (json_array_size(json_object_get(loss, "modules")) > 0 && loss_is_halt_ahead(agent) &&
+        !loss_awaits_export(agent)) {
         snprintf(about, sizeof about, "loss in %.100s", in_text(loss, "name"));
         struct concern *concern = concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, about, 0,
                                               "upgrade %.60s can lose state: %s",

@@ -5,6 +5,7 @@
 
 #include "node/base/node_options.h"
 #include "node/home/places.h"
+#include "node/upgrade/hindrance.h"
 #include "node/upgrade/internal.h"
 #include "proto/base/encoding.h"
 
@@ -365,7 +366,7 @@ static bool check_binary_is_in_image(const struct settings *settings, struct run
 
 /* Checks every HOME_MS before the halt that the node's data can be replaced (attempt_fits()), and
  * that the old binary can be run, whose export becomes the genesis. Sets halt->hindrance to the
- * obstacle or "", and halt->remote if the node has a remote signer. */
+ * obstacle or "", halt->is_host_unfit, and halt->remote if the node has a remote signer. */
 static void check_node_home(struct halt *halt)
 {
     struct agent *agent = halt->agent;
@@ -375,6 +376,7 @@ static void check_node_home(struct halt *halt)
     if (!halt_is_planned(halt) || zclock_mono() < halt->home_at_ms)
         return;
     halt->home_at_ms = zclock_mono() + HOME_MS;
+    halt->is_host_unfit = hindrance_applies_to_halt(agent);
     halt->remote = node_options_find_value(halt->home, "priv_validator_laddr", signer);
     bool fits =
         *halt->home ? attempt_fits(halt->home, &fault) : fault_set(&fault, "%s", HALT_NO_HOME_TEXT);

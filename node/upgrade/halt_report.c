@@ -15,6 +15,7 @@
 #include "node/upgrade/versions.h"
 
 #define LISTED_MAX 100
+#define MISSED_MIN 10 /* blocks in a row, which is more than a restart takes */
 #define LATE_MS 60000 /* after its time, a plan no longer "comes" */
 
 /* Returns what keeps this host from following a halt, apart from the new binary, or "". A patch that hangs cannot show the chain's last
@@ -91,6 +92,15 @@ static enum outlook_part classify_host(enum roll_word word, unsigned missing)
     return intent == STATEMENT_CONFIRMED ? OUTLOOK_READY : OUTLOOK_UNTOLD;
 }
 
+static bool has_voter_stopped_signing(const struct halt *halt, uint32_t who)
+{
+    if (!agent_is_ready(halt->agent))
+        return false;
+    uint32_t index = view_find(agent_view(halt->agent), halt->voters.voters[who].validator);
+    return index != VALIDATOR_NONE &&
+           feed_validator(halt->agent->feed, index).silence.blocks >= MISSED_MIN;
+}
+
 enum outlook_part halt_classify_voter(const struct halt *halt, uint32_t who)
 {
     const struct chain_facts *facts = agent_facts(halt->agent);
@@ -102,6 +112,7 @@ enum outlook_part halt_classify_voter(const struct halt *halt, uint32_t who)
         statement.words.word = halt->voters.voices[who].record.word;
     return outlook_classify(&(struct outlook_validator){
         .is_in_set = true,
+        .is_not_signing = has_voter_stopped_signing(halt, who),
         .lacks_yes = ballot && chain_vote_missing(ballot, halt->voters.voters[who].account),
         .host = classify_host(statement.words.word, statement.missing)});
 }
@@ -330,7 +341,7 @@ static struct statement build_own_statement(const struct halt *halt)
     unsigned missing = state == READY_UNFIT ? STATEMENT_UNFIT : STATEMENT_NO_PROGRAM;
     if (state == READY_OK || state == READY_UNTRIED)
         missing = 0;
-    if (upgrade_is_host_unfit(&halt->agent->node.findings))
+    if (halt->is_host_unfit)
         missing |= STATEMENT_UNFIT;
     missing |= (*program->source.checksum ? 0U : STATEMENT_UNVERIFIED) |
                (program->undecided ? STATEMENT_UNDECIDED : 0U) |
@@ -437,7 +448,8 @@ void halt_describe(const struct halt *halt, char *text, size_t size)
     struct ladder_wait wait = {.question.ask = ROLL_HEARD};
     const char *why = *describe_missing_needs(halt) ? describe_missing_needs(halt)
                                                     : ready_get_text(halt->program->ready);
-    bool is_ready = get_own_record(halt).word == ROLL_READY && !*rehearse_get_failure(halt);
+    bool is_ready = get_own_record(halt).word == ROLL_READY && !*rehearse_get_failure(halt) &&
+                    !halt->is_host_unfit;
     const char *fell = m->ends > 0 ? halt->agent->node.failure : "";
     if (halt_has_network_left(halt->agent)) {
         snprintf(text, size,

@@ -61,6 +61,13 @@ static bool is_still_to_come(const struct agent *agent, const json_t *upgrade)
            in_number(upgrade, "first") == 0;
 }
 
+bool hindrance_applies_to_halt(const struct agent *agent)
+{
+    return upgrade_is_host_unfit(&agent->node.findings) ||
+           would_exit_for_own_signature(agent, NULL) ||
+           ready_get_change(agent->upgrade->program.ready) == FETCH_REPLACED_DESPITE_CHECKSUM;
+}
+
 void hindrance_add_to_report(const struct agent *agent, json_t *upgrade)
 {
     const struct start_findings *findings = &agent->node.findings;

@@ -4,11 +4,16 @@
 #define STAGGER_NODE_UPGRADE_HINDRANCE_H
 
 #include <jansson.h>
+#include <stdbool.h>
 
 struct agent;
 
 /* Adds each hindrance to `text` of an upgrade that is still to come, and to `needs`; or to `warning`
  * if it proves nothing. */
 void hindrance_add_to_report(const struct agent *agent, json_t *upgrade);
+
+/* Returns whether one of those that go to `needs` applies to KIRA's scheduled halt. It reads the
+ * node's settings. */
+bool hindrance_applies_to_halt(const struct agent *agent);
 
 #endif

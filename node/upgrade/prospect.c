@@ -86,6 +86,7 @@ static void add_records(const struct agent *agent, const struct chain_ballot *ba
             .is_in_set = power > 0,
             .is_inactive = record->status == COORD_INACTIVE,
             .lacks_yes = ballot && chain_vote_missing(ballot, record->account)};
+        prospect->is_blocker_jailed |= validator.lacks_yes && record->status == COORD_JAILED;
         if (adds_set || !validator.is_in_set)
             add_validator(prospect, outlook_classify(&validator),
                           describe_validator(agent, record->consensus, power));
@@ -222,6 +223,7 @@ static void add_votes_from_node(const struct chain_facts *facts, struct prospect
             .is_in_set = record->status == COORD_ACTIVE,
             .is_inactive = record->status == COORD_INACTIVE,
             .lacks_yes = chain_vote_missing(ballot, record->account)};
+        prospect->is_blocker_jailed |= validator.lacks_yes && record->status == COORD_JAILED;
         add_validator(prospect, outlook_classify(&validator),
                       json_pack("{s:o, s:o, s:i, s:b}", "moniker", json_text(record->moniker),
                                 "address", json_hex(record->consensus, ADDRESS_SIZE), "power",

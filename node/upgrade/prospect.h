@@ -24,6 +24,7 @@ struct prospect {
     bool lacks_gossip;
     bool is_alone;                      /* it has gossip, and no connection to another agent */
     bool lacks_agent;                   /* only a node was asked */
+    bool is_blocker_jailed;             /* one that stops the chain cannot unpause */
     uint64_t cancellation;              /* an open proposal that would cancel the plan, or 0 */
     enum outlook_part own;              /* of this validator */
     json_t *called[OUTLOOK_PART_COUNT]; /* the first validators of each part, or NULL */

@@ -7,6 +7,7 @@
 #include "node/upgrade/prospect.h"
 
 #define NAMED_MAX 4 /* of each cause, in a sentence */
+#define JAIL_ADVICE "; a jailed validator cannot unpause, and needs a proposal that unjails it"
 
 /* The reasons to call a validator's operator, the worst first. */
 static const struct cause {
@@ -21,6 +22,7 @@ static const struct cause {
     {OUTLOOK_UNCONFIRMED, "unconfirmed", "not confirmed", "; each runs `stagger upgrade go`"},
     {OUTLOOK_UNPREPARED, "unprepared", "binary or host not ready",
      "; `stagger status` there shows what to do"},
+    {OUTLOOK_NOT_SIGNING, "not-signing", "not signing now", ""},
     {OUTLOOK_UNTOLD, "untold", "agent too old to report a confirmation", ""},
     {OUTLOOK_SILENT, "silent", "no report from an agent", ""},
     {OUTLOOK_LEAVING, "leaves", "no YES vote, so paused at the upgrade", ""},
@@ -64,10 +66,16 @@ static bool is_plan_bad(const struct prospect *prospect)
            outlook->total - prospect->tally.power[OUTLOOK_FAILED] < outlook->needed;
 }
 
+/* Returns whether this validator stops the chain, and can return to the set by itself. */
+static bool can_unpause_help(const struct prospect *prospect)
+{
+    return prospect->own == OUTLOOK_BLOCKING && !prospect->is_blocker_jailed;
+}
+
 struct shell_line prospect_advise(const struct prospect *prospect)
 {
     const struct shell_line cancel = advise_cancellation(prospect);
-    if (prospect->own == OUTLOOK_BLOCKING)
+    if (can_unpause_help(prospect))
         return SHELL_LINE("stagger", "unpause");
     if (is_plan_bad(prospect) && shell_has_command(&cancel))
         return cancel;
@@ -158,11 +166,12 @@ static void write_causes(FILE *out, const struct prospect *prospect, const char 
             (prospect->outlook.is_fatal && causes[i].part < OUTLOOK_LEAVING))
             continue;
         write_cause(out, prospect, &causes[i]);
-        if (needs_way_out && is_plan_bad(prospect) && prospect->own != OUTLOOK_BLOCKING) {
+        if (needs_way_out && is_plan_bad(prospect) && !can_unpause_help(prospect)) {
             write_way_out(out, prospect);
             needs_way_out = false;
         }
-        fprintf(out, "%s%s", causes[i].advice, hint);
+        bool is_jail = causes[i].part == OUTLOOK_BLOCKING && prospect->is_blocker_jailed;
+        fprintf(out, "%s%s", is_jail ? JAIL_ADVICE : causes[i].advice, hint);
         hint = "";
     }
     if (needs_way_out)

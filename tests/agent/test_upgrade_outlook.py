@@ -7,8 +7,12 @@ from __future__ import annotations
 
 import itertools
 import json
+import os
+import re
 import shlex
 import shutil
+import signal
+import socket
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -28,6 +32,17 @@ BOTH = r"dApps and their bonds \(layer2\), the custody of accounts \(custody\)[,
 
 pytestmark = alone.pytestmark
 setUpModule = alone.setUpModule
+
+
+def refuse_command(program: Path, command: str, trouble: Path = Path("/")) -> None:
+    """Lets a devnet's program fail at this command for as long as the file `trouble` exists."""
+    refusal = f'[ "$1" = {command} ] && [ -e {trouble} ] && exit 1'
+    program.write_text(program.read_text().replace("\nexec ", f"\n{refusal}\nexec "))
+
+
+def set_double_sign_check(config: str) -> str:
+    head, _, rest = re.sub("double_sign_check_height.*", "", config).partition("[consensus]\n")
+    return f"{head}[consensus]\ndouble_sign_check_height = 10\n{rest}"
 
 
 class Network(rescue.Rescue):
@@ -126,8 +141,78 @@ class Outlook(Network):
         self.agent.start()
         self.assertIn("it was installed here", self.agent.runs()["upgrade"]["text"])
 
+    def test_a_confirmed_host_counts_only_while_it_would_get_through(self) -> None:
+        self.start_agents("ask")
+        self.schedule("--name", GOOD, "--instate", ahead_s=900)
+        for agent in self.agents[:3]:
+            self.type(agent, "upgrade go")
+        self.wait_for_outlook("continues", "unconfirmed")
+        config = self.find_home(self.agents[1]) / "config/config.toml"
+        before = config.read_text()
+        config.write_text(set_double_sign_check(before))
+        self.wait_for_outlook("stops", "unconfirmed", "unprepared")
+        self.assertNotIn("the node is ready", self.type(self.agents[1], "upgrade status"))
+        config.write_text(before)
+        self.wait_for_outlook("continues", "unconfirmed")
+
+        program = self.find_home(self.agents[2]) / "cosmovisor/genesis/bin/node"
+        refuse_command(program, "start")
+        os.kill(self.net.pid(2), signal.SIGKILL)
+        self.wait_for_outlook("unknown", "unconfirmed", "not-signing")
+
+    def test_councilors_warn_once_across_a_restart_and_a_patch(self) -> None:
+        (self.net.dir / "chain/unexported.json").write_text(json.dumps({"customgov": [" !anna"]}))
+        self.start_agents()
+        self.schedule("--name", GOOD, "--instate", ahead_s=9000)
+        self.wait_for_concern("would lose councilors' seats and ranks (council), which")
+        self.wait_for(lambda _: self.list_levels("lose state"))
+        self.agent.stop()
+        self.agent.start()
+        self.agent.runs()
+        patch = self.write_binary(self.agent, rescue.FIRST)
+        self.type(self.agent, f"reboot --to patch --file {patch}")
+        self.wait_for(lambda _: '"patch"' in (self.agent.dir / "plan-notes.json").read_text())
+        self.wait_for(lambda status: status["errand"] == "none" and status["signing"])
+        self.assertEqual(self.list_levels("lose state"), ["warning"])
+
+
+class Download(Network):
+    def test_one_that_hangs_does_not_hold_back_the_page(self) -> None:
+        server = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        url = f"http://127.0.0.1:{server.getsockname()[1]}/sekaid"
+        self.start_agents()
+        self.schedule("--name", "v0.4.16", "--instate",
+                      f"--resource=sekai,{url},v0.4.16,{'ab' * 32}", ahead_s=70)
+        concern = self.wait_for_concern("will not continue")
+        self.assertEqual(concern["level"], "critical")
+        self.assertEqual(self.agent.status()["upgrade"]["program"], "fetching")
+
 
 class Rehearsal(Network):
+    def test_the_agent_follows_a_typed_rehearsal(self) -> None:
+        trouble = self.agent.place / "trouble"
+        refuse_command(self.home / f"cosmovisor/upgrades/{GOOD}/bin/node", "start", trouble)
+        self.start_agents()
+        self.schedule("--name", GOOD, "--new-chain-id", "alone-2", ahead_s=9000)
+        self.wait_for(lambda status: "makes blocks with" in str(status["upgrade"]))
+        trouble.touch()
+        self.assertIn("rehearses again",
+                      self.agent.command("upgrade", "rehearse", "--name", GOOD)[1])
+        self.wait_for_outlook("stops", "rehearsal")
+        trouble.unlink()
+        self.type(self.agent, f"upgrade rehearse --name {GOOD}")
+        self.wait_for_outlook("continues")
+
+    def test_one_that_could_not_run_is_repeated(self) -> None:
+        trouble = self.agent.place / "trouble"
+        trouble.touch()
+        refuse_command(self.home / "cosmovisor/genesis/bin/node", "export", trouble)
+        self.start_agents()
+        self.schedule("--name", BAD, "--new-chain-id", "alone-2", ahead_s=600)
+        self.wait_for(lambda status: "export failed" in str(status["upgrade"]))
+        trouble.unlink()
+        self.wait_for_outlook("stops", "rehearsal")
+
     def test_only_the_new_version_can_fail_it(self) -> None:
         self.start_agents()
         self.assertIn("a switch cannot lead back", self.type(
@@ -136,8 +221,7 @@ class Rehearsal(Network):
         self.schedule("--name", BAD, "--new-chain-id", "alone-2", ahead_s=900)
         self.wait_for_outlook("stops", "rehearsal")
         self.assertIn("upgrade prepare", self.wait_for_concern("rehearsal has failed")["remedy"])
-        old = self.home / "cosmovisor/genesis/bin/node"
-        old.write_text(old.read_text().replace("\nexec ", '\n[ "$1" = export ] && exit 1\nexec '))
+        refuse_command(self.home / "cosmovisor/genesis/bin/node", "export")
         self.prepare(self.agent, BAD, GOOD)
         self.wait_for(lambda status: "export failed" in str(status["upgrade"]["rehearsal"]))
         self.wait_for_outlook("continues")
@@ -189,6 +273,13 @@ class Loss(Network):
             self.assertRegex(self.type(self.agent, line), BOTH + lost["data"])
         shutil.rmtree(lost["data"])
         self.wait_for(lambda status: not status["lost"])
+
+    def test_records_that_fit_into_no_answer_are_named(self) -> None:
+        self.start_agents()
+        records = RECORDS | {"layer2": ["dapp_info" + "x" * 15_000_000]}
+        (self.net.dir / "chain/unexported.json").write_text(json.dumps(records))
+        self.assertRegex(self.type(self.agent, f"tx submit-upgrade --name {GOOD} --instate "
+                                   "--upgrade-time 4000000000 --dry-run"), BOTH)
 
     def test_what_the_version_exports_is_not_named(self) -> None:
         program = self.home / "cosmovisor/genesis/bin/node"

@@ -15,18 +15,19 @@
 
 /* Decides for validators of equal power, one letter each. In the set, with a YES: s silent, o an old
  * agent, u unconfirmed, b no binary, f a failed rehearsal, r ready. Ready, without a YES: N in the
- * set, P paused, I inactive. Y is ready and paused, with a YES. */
+ * set, P paused, I inactive. Y is ready and paused, with a YES. d is ready, but does not sign. */
 static struct outlook decide_for(const char *letters)
 {
-    static const char hosts[] = "soubfr";
+    static const char hosts[] = "sodubfr";
     struct outlook_tally tally = {.are_votes_unknown = false};
     for (; *letters; letters++) {
         const char *host = strchr(hosts, *letters);
-        const struct outlook_validator validator = {.is_in_set = host || *letters == 'N',
-                                                    .is_inactive = *letters == 'I',
-                                                    .lacks_yes = !host && *letters != 'Y',
-                                                    .host = host ? (enum outlook_part)(host - hosts)
-                                                                 : OUTLOOK_READY};
+        const struct outlook_validator validator = {
+            .is_in_set = host || *letters == 'N',
+            .is_inactive = *letters == 'I',
+            .is_not_signing = *letters == 'd',
+            .lacks_yes = !host && *letters != 'Y',
+            .host = host && *host != 'd' ? (enum outlook_part)(host - hosts) : OUTLOOK_READY};
         outlook_count(&tally, outlook_classify(&validator), validator.is_in_set);
     }
     return outlook_decide(&tally);
@@ -42,11 +43,12 @@ static void expect_answer(enum outlook_answer answer, const char *const *network
 static void answer_counts_the_set_after_the_halt(void **state)
 {
     (void)state;
-    expect_answer(OUTLOOK_WILL_CONTINUE,
-                  (const char *[]){"r", "rrru", "rrrs", "rrrf", "rrNN", "rrrI", "rrrY", NULL});
+    expect_answer(OUTLOOK_WILL_CONTINUE, (const char *[]){"r", "rrru", "rrrs", "rrrf", "rrNN",
+                                                          "rrrI", "rrrY", "rrrd", NULL});
     expect_answer(OUTLOOK_WILL_NOT, (const char *[]){"u", "rru", "rrub", "rrff", "rruN", "rruY",
                                                      "rsuu", "rrrP", "sssP", "NNN", NULL});
-    expect_answer(OUTLOOK_NOT_KNOWN, (const char *[]){"", "ssss", "rrs", "rroo", "rrusN", NULL});
+    expect_answer(OUTLOOK_NOT_KNOWN,
+                  (const char *[]){"", "ssss", "rrs", "rroo", "rrusN", "rrdu", NULL});
     assert_true(decide_for("rrrP").is_fatal && decide_for("NNN").is_fatal);
     assert_false(decide_for("uuu").is_fatal);
 }
