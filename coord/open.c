@@ -302,11 +302,8 @@ static const struct {
          "charter.reserve = 0"},
     [OPEN_NEW_PACE] = {"new-pace",
                        "the chain's blocks have changed their pace: the next draw decides"},
-    [OPEN_RESTED] = {"rested", "it was down in the last two hours: the next draw is for it too"},
-    [OPEN_UNKNOWN] =
-        {"unknown",
-         "it is not known yet whether it was down in the last two hours: the next draw is for it "
-         "too"},
+    [OPEN_RESTED] = {"rested", "it was down lately, so it waits for the next draw"},
+    [OPEN_UNKNOWN] = {"unknown", "it might have been down lately, so it waits for the next draw"},
     [OPEN_OTHERS_AWAY] = {"others-away", "as much voting power is down as can be at the same time"},
     [OPEN_TOO_FEW] = {"too-few",
                       "so much voting power is missing that one more loss would stop the chain"},

@@ -10,7 +10,27 @@
 #define MINUTE_MS 60000
 #define RESTART_MS 15000 /* no node is back in less */
 
+/* Writes the duration rounded down to minutes, as in "14m", or to seconds below a minute. */
+static const char *format_rounded_duration(int64_t ms, char text[INPUT_DURATION_MAX])
+{
+    input_duration_text(ms < MINUTE_MS ? ms / 1000 * 1000 : ms / MINUTE_MS * MINUTE_MS, text);
+    return text;
+}
+
 /* --- the draw --- */
+
+/* Says when a validator that the latest draw has left out takes part again. */
+static struct agent_reason explain_skipped_draw(const struct agent *agent, enum open_reason reason)
+{
+    uint64_t next = boundaries_first(agent->follow.boundaries).n;
+    int64_t blocks = (int64_t)(next - view_head(agent_view(agent)).n);
+    char wait[INPUT_DURATION_MAX];
+    if (next == HEIGHT_NEVER.n || blocks <= 0)
+        return reason_format(open_reason_code(reason), false, "%s", open_reason_sentence(reason));
+    return reason_format(open_reason_code(reason), false,
+                         "its turn can come in about %s, with the draw at block %" PRIu64,
+                         format_rounded_duration(blocks * agent_pace_ms(agent) + 999, wait), next);
+}
 
 /* Returns the reason to wait before the first draw of permits: the block at which it comes, or that
  * this chain's block interval allows none. */
@@ -60,7 +80,9 @@ static struct agent_permit find_permit_in_draw(const struct agent *agent)
     bool stands = answer.reason == OPEN_PERMIT || answer.reason == OPEN_IN_LINE;
     bool fits = answer.reason == OPEN_PERMIT || answer.reason >= OPEN_NEW_PACE;
     struct agent_permit permit = {.fits = fits, .place = stands ? answer.before + 1 : 0};
-    if (answer.reason != OPEN_PERMIT)
+    if (answer.reason == OPEN_RESTED || answer.reason == OPEN_UNKNOWN)
+        permit.why = explain_skipped_draw(agent, answer.reason);
+    else if (answer.reason != OPEN_PERMIT)
         permit.why = explain_draw_refusal(&latest, answer, permit.place);
     else if (stop != OPEN_STOP)
         permit.why =
@@ -127,13 +149,6 @@ int64_t permit_recheck_before_stop(const struct agent *agent)
  * the operator's key can get a validator out of jail, and that key is on no host. */
 
 static const struct agent_reason nothing = {.code = NULL};
-
-/* Writes the duration rounded down to minutes, as in "14m", or to seconds below a minute. */
-static const char *format_rounded_duration(int64_t ms, char text[INPUT_DURATION_MAX])
-{
-    input_duration_text(ms < MINUTE_MS ? ms / 1000 * 1000 : ms / MINUTE_MS * MINUTE_MS, text);
-    return text;
-}
 
 int64_t permit_get_requested_ms(const struct agent *agent)
 {
