@@ -1,5 +1,6 @@
 #include "node/base/prompt.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -109,4 +110,14 @@ bool prompt_line(const char *question, bool echo, struct secret *answer, struct 
     if (outcome == FAILED)
         return fault_set(fault, "nothing could be read from the terminal");
     return true;
+}
+
+bool prompt_ask_to_continue(void)
+{
+    struct secret SECRET_WIPED typed = SECRET_NONE;
+    struct fault unused;
+    if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO))
+        return true;
+    return prompt_line("Continue? [y/N] ", true, &typed, &unused) &&
+           tolower((unsigned char)*typed.bytes) == 'y';
 }

@@ -373,11 +373,9 @@ static int print_dry_run(const struct command_call *call)
 static int announce_rollback(struct command_call *call)
 {
     const struct wishes *wishes = call->wishes;
-    struct secret SECRET_WIPED typed = SECRET_NONE;
     json_t *answer = NULL;
     int status = ask_for_dry_run(call, &answer);
-    bool asks = in_bool(answer, "restore") && !wishes->yes && !wishes->json &&
-                isatty(STDIN_FILENO) && isatty(STDOUT_FILENO);
+    bool asks = in_bool(answer, "restore") && !wishes->yes && !wishes->json;
     if (answer && wishes->json)
         json_print(json_pack("{s:b, s:b, s:O*}", "ok", 1, "more", 1, "losses",
                              json_object_get(answer, "losses")));
@@ -385,8 +383,7 @@ static int announce_rollback(struct command_call *call)
         dry_run_print_losses(answer);
     json_decref(answer);
     (void)fflush(stdout);
-    if (asks && !(prompt_line("Continue? [y/N] ", true, &typed, &call->fault) &&
-                  tolower((unsigned char)*typed.bytes) == 'y'))
+    if (asks && !prompt_ask_to_continue())
         return command_fail(call, COMMAND_REFUSED,
                             "nothing was changed; --yes skips this question");
     return status;
