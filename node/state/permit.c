@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "node/state/role.h"
+#include "node/state/pace.h"
 #include "proto/base/input.h"
 
 #define MUTE_MS 10000
@@ -199,7 +200,7 @@ static struct agent_reason check_upgrade_window(const struct agent *agent, int64
     uint64_t head = view_head(agent_view(agent)).n;
     int64_t blocks = height > (int64_t)head ? height - (int64_t)head : 0;
     int64_t margin_ms = agent->turn.policy.window_margin_ms;
-    if (blocks == 0 || blocks > (expected_ms + margin_ms) / agent_pace_ms(agent))
+    if (blocks == 0 || blocks > (expected_ms + margin_ms) / pace_measure(agent).usual_ms)
         return nothing;
     return reason_format("window", true,
                          "an upgrade comes at block %" PRId64 " and needs this node: the next turn "

@@ -8,6 +8,7 @@
 #include "node/status/status.h"
 #include "proto/base/input.h"
 #include "node/state/permit.h"
+#include "node/status/planned.h"
 
 #define LEAVE_BLOCKS 3  /* from a permit: the pause, and two until the set is without us */
 #define RETURN_BLOCKS 5 /* a block of the node's own, the unpause, two into the set, one signed */
@@ -279,6 +280,11 @@ static struct status_estimate estimate_return(const struct agent *agent)
     if (inactive_ms > 0)
         return make_estimate("return", inactive_ms + blocks * get_turn_pace_ms(agent),
                              "when the chain allows its return, and %d blocks to return", blocks);
+    int64_t rest_ms = pace_measure(agent).idle_ms - (zclock_mono() - agent->follow.block_seen_ms);
+    if (planned_return_needs_block(agent) && rest_ms > 0 &&
+        agent->queries.node_started_ms > agent->follow.block_seen_ms)
+        return make_estimate("return", rest_ms + blocks * get_turn_pace_ms(agent),
+                             "the next empty block, and %d blocks to return", blocks);
     return make_estimate("return", blocks * get_turn_pace_ms(agent), "%d blocks to return", blocks);
 }
 

@@ -53,9 +53,13 @@ static struct statement build_own_statement(const struct agent *agent, const jso
     bool is_hindered =
         *in_text(upgrade, "needs") && (strcmp(program, ready_state_name(READY_OK)) == 0 ||
                                        strcmp(program, ready_state_name(READY_NOTHING)) == 0);
+    /* A binary that is being fetched or tried needs no person so far, and is not ready either. */
+    bool is_open = strcmp(program, ready_state_name(READY_NOTHING)) == 0 ||
+                   strcmp(program, ready_state_name(READY_FETCHING)) == 0 ||
+                   strcmp(program, ready_state_name(READY_TESTING)) == 0;
     if (is_hindered || strcmp(program, ready_state_name(READY_UNFIT)) == 0)
         statement.missing = STATEMENT_UNFIT;
-    else if (strcmp(program, ready_state_name(READY_NOTHING)) == 0)
+    else if (is_open)
         statement.words.word = is_unarmed ? ROLL_PREPARING : ROLL_SILENT;
     else if (strcmp(program, ready_state_name(READY_OK)) != 0)
         statement.missing = STATEMENT_NO_PROGRAM;

@@ -6,7 +6,7 @@
  *     ready       its agent has the new version, and would install it
  *     not ready   its agent knows the plan, and lacks something
  *     unknown     no recent word about this plan: it has no agent, an older one, or one that cannot
- *                 see the node's versions
+ *                 see the node's versions, or still fetches or tries the binary
  *
  * It only informs: the chain halts at the height whoever is ready. In these functions, `upgrade` is
  * the result of upgrade_json(), and they do nothing unless it is such an upgrade. */

@@ -101,16 +101,6 @@ class IdleChain(Case):
     def test_the_peers_show_that_a_patch_sticks(self) -> None:
         self.install_early_binary(self.start_agent({"chain.others": None}))
 
-    def test_an_empty_block_shows_that_a_patch_sticks(self) -> None:
-        agent = self.start_agent({"chain.others": None})
-        self.place_version("upgrades/early", NEW)
-        self.schedule_upgrade(5000)
-        agent.command("reboot", "--to", "early")
-        agent.says("the node is in sync; returning to the set")
-        height = self.net.height(1)
-        poll(lambda: self.net.height(1) > height, "the empty block comes", 660, 5)
-        agent.says("has failed its trial", "BINARY UPDATED BEFORE TRIGGER")
-
     def test_a_burst_brings_no_upgrade_near(self) -> None:
         agent = self.start_agent()
         self.assertEqual(agent.command("reboot", "--wait")[0], 0)
@@ -142,6 +132,22 @@ class IdleChain(Case):
         await_concern(agent, "it is not in the set: the trustees have disabled")
         time.sleep(120)
         self.assertNotIn("its turn", agent.command("status")[1])
+
+
+class EmptyBlock(Case):
+    def test_it_shows_that_a_patch_sticks(self) -> None:
+        self.start_network("dcl", "--empty-blocks", "55s")
+        agent = self.start_agent({"chain.others": None})
+        self.place_version("upgrades/early", NEW)
+        self.schedule_upgrade(5000)
+        config = self.home / "config/config.toml"  # no transaction is to cause a second block
+        config.write_text(config.read_text().replace("size = 5000", "size = 0"))
+        agent.command("reboot", "--to", "early")
+        agent.says("the node is in sync; returning to the set")
+        height = self.net.height(1)
+        self.net.wait_height(height + 1, 1)
+        agent.says("has failed its trial", "BINARY UPDATED BEFORE TRIGGER")
+        self.assertEqual(self.net.height(1), height + 1)
 
 
 class BusyChain(Case):
