@@ -174,7 +174,7 @@ static json_t *describe_sums(json_int_t ready, const struct share *not_ready,
         unknown->validators);
 }
 
-/* Returns a new object with the keys readiness and programs, or NULL if no such upgrade is ahead. */
+/* Returns a new object with the keys readiness and programs, or NULL if no height is ahead. */
 static json_t *sum_voices(const struct agent *agent, const json_t *upgrade)
 {
     if (!is_upgrade_at_height(agent, upgrade) || in_bool(upgrade, "stands") ||

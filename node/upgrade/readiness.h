@@ -25,7 +25,7 @@ void readiness_write_record(const struct agent *agent, const json_t *upgrade,
 /* Adds the keys readiness and programs to `upgrade`, unless the chain has halted for it. */
 void readiness_add_sums(const struct agent *agent, json_t *upgrade);
 
-/* Returns the key readiness as a new object, or NULL. Without gossip it has only this host's word. */
+/* Returns the key readiness as a new object, or NULL. Without gossip only this host is known. */
 json_t *readiness_count(const struct agent *agent, const json_t *upgrade);
 
 /* Reads what a validator's agent says now about the plan with this id, of any kind of upgrade. Returns false, with the word ROLL_SILENT, if
