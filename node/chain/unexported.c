@@ -1,4 +1,5 @@
 /* Finds and names the records that sekaid's export leaves out (unexported.h). */
+#define _GNU_SOURCE /* memmem */
 #include "node/chain/unexported.h"
 
 #include <string.h>
@@ -17,19 +18,23 @@ static const struct module {
     const char *prefixes[PREFIXES_MAX];
     /* For a module that is exported in part: a piece of the missing fields' names. */
     const char *field;
+    /* A piece of every record that is not empty, or NULL. sekaid stores an empty history of fees
+     * for a validator that only claims its seat. */
+    const char *content;
 } modules[] = {
-    {MODULE("layer2"), "dApps and their bonds", {"dapp_", "bridge_account", "xam_"}, ""},
-    {MODULE("collectives"), "collectives and their bonds", {"collective_"}, ""},
-    {MODULE("custody"), "the custody of accounts", {"custody_"}, ""},
-    {MODULE("bridge"), "bridge transfers", {"bridge_"}, ""},
-    {MODULE("ethereum"), "relayed transactions", {"relay_"}, ""},
-    {MODULE("feeprocessing"), "the history of fees", {"fee_payment_history"}, ""},
+    {MODULE("layer2"), "dApps and their bonds", {"dapp_", "bridge_account", "xam_"}, "", NULL},
+    {MODULE("collectives"), "collectives and their bonds", {"collective_"}, "", NULL},
+    {MODULE("custody"), "the custody of accounts", {"custody_"}, "", NULL},
+    {MODULE("bridge"), "bridge transfers", {"bridge_"}, "", NULL},
+    {MODULE("ethereum"), "relayed transactions", {"relay_"}, "", NULL},
+    {MODULE("feeprocessing"), "the history of fees", {"fee_payment_history"}, "", "denom"},
     {MODULE("multistaking"),
      "staking pools' counters and lists of delegators",
      {"\x03", "\x04", "\x05"},
-     "last_"},
-    {MODULE("customgov"), "polls", {"\x06"}, "poll"},
-    {PART("council", "customgov"), "councilors' seats and ranks", {"\x20"}, "councilor"},
+     "last_",
+     NULL},
+    {MODULE("customgov"), "polls", {"\x06"}, "poll", NULL},
+    {PART("council", "customgov"), "councilors' seats and ranks", {"\x20"}, "councilor", NULL},
 };
 #define MODULE_COUNT ((uint32_t)(sizeof modules / sizeof *modules))
 #define QUESTION_COUNT (MODULE_COUNT * PREFIXES_MAX)
@@ -60,9 +65,12 @@ static bool is_answer_too_large(const char *error)
 
 /* Takes an answer with `size` bytes of records, or an error. An earlier release of sekaid lacks
  * some of the stores. */
-static void take_answer(struct unexported *result, uint32_t number, size_t size, const char *error)
+static void take_answer(struct unexported *result, uint32_t number, const uint8_t *pairs,
+                        size_t size, const char *error)
 {
-    if (error ? is_answer_too_large(error) : size > 0)
+    const char *content = modules[number / PREFIXES_MAX].content;
+    bool is_filled = size > 0 && (!content || memmem(pairs, size, content, strlen(content)));
+    if (error ? is_answer_too_large(error) : is_filled)
         result->found |= 1U << number / PREFIXES_MAX;
     else if (error && !strstr(error, "no such store"))
         result->is_complete = false;
@@ -98,7 +106,8 @@ static void ask_next_question(struct search *search, uint32_t number)
 static void on_answer(struct job *job, uint32_t number, struct told *told)
 {
     struct search *search = (struct search *)job;
-    take_answer(&search->result, number, told->size, told->good ? NULL : told->fault.text);
+    take_answer(&search->result, number, told->value, told->size,
+                told->good ? NULL : told->fault.text);
     ask_next_question(search, number + 1);
 }
 
@@ -134,11 +143,12 @@ struct unexported unexported_ask_now(struct session *session)
         bool is_read = answer && reply_query(answer, &reply, &fault);
         json_decref(answer);
         if (is_read) {
-            take_answer(&result, i, reply.value_size, reply.code == 0 ? NULL : reply.log);
+            take_answer(&result, i, reply.value, reply.value_size,
+                        reply.code == 0 ? NULL : reply.log);
             reply_query_destroy(&reply);
             continue;
         }
-        take_answer(&result, i, 0, fault.text);
+        take_answer(&result, i, NULL, 0, fault.text);
         if (!result.is_complete)
             break; /* each further question could keep the operator waiting as long */
     }

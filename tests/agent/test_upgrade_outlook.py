@@ -27,8 +27,8 @@ from tests.support.net import Devnet, poll
 VOTE_S = 20
 ENROLMENT_S = 300
 RECORDS = {"layer2": ["dapp_infoexchange"], "custody": ["custody_record_prefix_anna"],
-           "feeprocessing": ["execution_status"]}
-BOTH = r"dApps and their bonds \(layer2\), the custody of accounts \(custody\)[,;] [^(]*"
+           "feeprocessing": ["execution_status", "fee_payment_history anna []"]}
+BOTH = r"dApps and their bonds \(layer2\), the custody of accounts \(custody\)(, which|;) [^(]*"
 
 pytestmark = alone.pytestmark
 setUpModule = alone.setUpModule

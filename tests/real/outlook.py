@@ -140,6 +140,7 @@ def switch_to(fleet: AskingFleet, name: str, proposal: int, loses: bool) -> floa
               f"--upgrade-time {int(time.time()) + AHEAD_S} --wait")
     said = host.type("chain plan")
     assert BOTH.search(said) and "councilors" in said if loses else "lose" not in said, said
+    assert "fees" not in said, said  # claiming a seat leaves only an empty history of them
     host.type(f"tx vote --proposal {proposal} --option yes --wait")
     report(host.type("upgrade go"))
     host.wait_for_attempt(0)
