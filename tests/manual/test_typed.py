@@ -27,6 +27,9 @@ TYPISTS = {
         "## 1. New host: a node without the key", "## 2. Old host: stop it for good", "## 3. New host: see that the network does without it",
         "## 4. New host: start"]),
     "tests/cli/test_docs.py": ("node/guide/OPERATOR.md", ["## Maintenance"]),
+    "tests/real/kira_guide.py": ("node/guide/KIRA.md", [
+        "## 1. Give the agent the account's key", "## 3. Propose the upgrade",
+        "## 4. Vote, and confirm", "## 6. Rehearse a fork"]),
     "tests/real/fleet_guide.py": ("node/guide/FLEET.md", [
         "## 1. Install", "## 2. Hand over the nodes", "## 3. See all of them", "## 4. Patch", "## 5. Be ready for an upgrade that halts the chain",
         "## The same with Ansible"]),
@@ -40,8 +43,7 @@ NOT_TYPED = {
     "it needs the operator's own node, keys or addresses": [
         "stagger setup", "stagger gossip-key", "BINARY tx slashing unjail"],
     "it needs a proposal or a plan on the operator's network": [
-        "stagger tx submit-upgrade", "stagger tx approve-upgrade", "stagger tx vote",
-        "stagger chain plan", "stagger upgrade go", "stagger upgrade rehearse"],
+        "stagger tx submit-upgrade", "stagger tx approve-upgrade"],
     "it needs the operator's own program": ["printf %s $body"],}
 EXCUSED = tuple(start for starts in NOT_TYPED.values() for start in starts)
 FILE_TYPES = {"ini", "json", "nginx", "toml", "yaml"}

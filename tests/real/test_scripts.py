@@ -23,6 +23,7 @@ SCRIPTS = {
     "real_upgrade_stale": "tests.real.fork stale",
     "real_outlook_alerts": "tests.real.outlook alerts",
     "real_outlook_loss": "tests.real.outlook loss",
+    "real_kira_guide": "tests.real.kira_guide",
     "real_fork_return": "tests.real.fork_return",
     "real_open_0.46": "tests.real.open --sdk 0.46",
     "real_open_0.50": "tests.real.open --sdk 0.50",
