@@ -268,8 +268,10 @@ static bool is_restart_waiting_for_start(const struct agent *agent)
 void agent_chain_beat(struct agent *agent)
 {
     int64_t now_ms = zclock_mono();
+    /* Without its node a Cosmos SDK validator decides nothing, and a provider would be asked. */
+    bool can_act = !settings_watches_only(agent->settings) || agent->core.node.reachable;
     /* who is told to vote first is heard soon after the vote */
-    bool hurries = agent->turn.hasty || agent->core.told == REASON_NO_YES_VOTE ||
+    bool hurries = (agent->turn.hasty && can_act) || agent->core.told == REASON_NO_YES_VOTE ||
                    agent->core.told == REASON_BY_UPGRADE || is_due(agent);
     if (!agent->turn.started)
         return;

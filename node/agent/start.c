@@ -14,6 +14,7 @@
 
 #define CONNECT_RETRY_MS 1000
 #define OUTSIDE_RETRY_MS 5000
+#define OTHERS_RETRY_MS 30000
 #define CONNECT_TOPICS                                                                             \
     (CHAIN_STATUS | CHAIN_RECORDS | CHAIN_SET | CHAIN_PROPERTIES | CHAIN_FEES | CHAIN_PLAN |       \
      CHAIN_VOTES)
@@ -288,11 +289,35 @@ static void on_endpoints_compared(void *owner)
     chain_ask(agent->chain, topics, agent->self.account, on_chain_facts_fetched, agent);
 }
 
+/* Returns whether a first start lacks only the key of its own node, and others have answered
+ * lately. That node can load for many minutes, in which asking them again shows nothing new. */
+static bool awaits_only_own_node(const struct agent *agent)
+{
+    const struct chain_stamp *status = &chain_facts(agent->chain)->status_at;
+    return chain_driver_of(agent->chain)->watches_only && !agent->self.known &&
+           !agent_role_starts_as_follower(agent) && status->known && status->endpoint != 0 &&
+           zclock_mono() - status->read_ms < OTHERS_RETRY_MS;
+}
+
+static void on_own_node_probed(void *owner, const struct rpc_answer *answer)
+{
+    struct agent *agent = owner;
+    if (agent->life.suspended)
+        return;
+    if (answer->outcome == RPC_OK)
+        chain_compare(agent->chain, on_endpoints_compared, agent);
+    else
+        wake_set(agent->follow.again, CONNECT_RETRY_MS);
+}
+
 /* Starts one try to connect. The endpoints are compared again, since those that were down might be
  * up now, above all the agent's own node. */
 void agent_connect(struct agent *agent)
 {
     if (agent->life.suspended)
         return; /* there is no chain to ask */
-    chain_compare(agent->chain, on_endpoints_compared, agent);
+    if (awaits_only_own_node(agent))
+        rpc_call(agent->rpc, "status", NULL, 0, on_own_node_probed, agent);
+    else
+        chain_compare(agent->chain, on_endpoints_compared, agent);
 }

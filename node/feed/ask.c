@@ -1,6 +1,5 @@
 /* Calls: a queue, at most FEED_IN_FLIGHT of them sent; who is asked, and who next when one was wrong. */
 #include <assert.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -56,8 +55,7 @@ static json_t *params_of(const struct call *call)
     if (call->kind == CALL_STATUS)
         return NULL;
     if (call->kind == CALL_HEADERS || call->kind == CALL_META)
-        return json_pack("{s:o, s:o}", "minHeight", json_sprintf("%" PRId64, height), "maxHeight",
-                         json_sprintf("%" PRId64, height + call->count - 1));
+        return feed_build_header_params(call->height, call->height + call->count - 1);
     return call->kind == CALL_SET ? params_page(height, call->page)
                                   : params_height(height - (call->kind == CALL_LAST));
 }

@@ -53,6 +53,8 @@ static void tick(void *owner)
     struct feed *feed = owner;
     wake_set(feed->poll_wake, feed->config.poll_ms);
     feed_hedge(feed);
+    if (feed->live)
+        feed_schedule(feed); /* a backlog can be waiting for its next minute */
     feed_results_again(feed);
     if (feed->phase != FEED_STOPPED && feed->phase != FEED_BACK)
         feed_head_look(feed, false);

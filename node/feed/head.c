@@ -427,6 +427,10 @@ void feed_take_status(struct feed *feed, uint32_t endpoint, const struct reply_s
 static void look_at_others(struct feed *feed, int64_t now)
 {
     int64_t apart = own_is_silent(feed, now) ? feed_wait(feed, FEED_OTHERS_MS) : still_ms(feed);
+    /* In a long halt, these looks would use up the limit that the next start needs for its key. */
+    if (feed->config.chain->watches_only && feed->live && now - feed->moved_ms >= FEED_STILL_MS &&
+        apart < FEED_REST_MS)
+        apart = FEED_REST_MS;
     if (now - feed->others_asked_ms >= apart &&
         (own_is_silent(feed, now) || own_is_still(feed, now)))
         ask_others(feed);

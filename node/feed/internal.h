@@ -237,6 +237,8 @@ struct feed {
     zlistx_t *calls; /* sent or waiting, oldest first */
     uint32_t in_flight;
     uint64_t requests;
+    int64_t backlog_until_ms; /* until then, providers are asked for only so many old blocks: */
+    int64_t backlog_left;
 
     struct height first, top, head;
     struct height full_from; /* from here on last commits are read, and not headers alone */
@@ -306,6 +308,9 @@ void feed_trouble(struct feed *feed, const struct fault *fault);
 
 /* So long a wait in the chain's own rhythm, as its latest blocks show it. */
 int64_t feed_wait(const struct feed *feed, int64_t ms);
+
+/* Returns new parameters of "blockchain", for the headers from `lowest` to `highest`. */
+json_t *feed_build_header_params(uint64_t lowest, uint64_t highest);
 
 const char *feed_url(const struct feed *feed, uint32_t endpoint);
 bool feed_is_suspect(const struct feed *feed, uint32_t endpoint); /* used last */

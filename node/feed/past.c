@@ -1,7 +1,6 @@
 /* Walks back through the boundaries of the last two hours (past.h). */
 #include "node/feed/past.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -199,10 +198,7 @@ static void ask_headers(struct feed *feed, uint64_t needed)
     uint64_t from = past->lowest - needed > FEED_HEADERS ? past->lowest - FEED_HEADERS : needed;
     if (!past->headers)
         past->headers = feed_room(NULL, HEADERS_KEPT, sizeof *past->headers);
-    ask_node(feed, "blockchain",
-             json_pack("{s:o, s:o}", "minHeight", json_sprintf("%" PRIu64, from), "maxHeight",
-                       json_sprintf("%" PRIu64, past->lowest - 1)),
-             read_headers);
+    ask_node(feed, "blockchain", feed_build_header_params(from, past->lowest - 1), read_headers);
 }
 
 /* Returns whether no further commit of the quarter can show more. */

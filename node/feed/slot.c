@@ -4,6 +4,10 @@
 
 #include "node/feed/internal.h"
 
+#define MINUTE_MS 60000
+#define RECENT_BLOCKS 16 /* below the top, which are no backlog */
+#define BACKLOG_GAIN 40  /* blocks a minute by which the feed gains on the chain */
+
 /* --- what is asked --- */
 
 /* Headers are asked for so many at a time that one endpoint has them all. */
@@ -57,6 +61,24 @@ static void spare_requests(struct feed *feed)
         feed->thorough = false;
 }
 
+/* Returns whether this block can be asked for now, and counts it if it is a provider's backlog.
+ * Reading all of that at once, as after an outage, would use up a limit that is not known yet, and
+ * blind the key's watch for a minute. */
+static bool admit_block(struct feed *feed, uint64_t height)
+{
+    if (!is_light(feed) || !feed->live || height + RECENT_BLOCKS > feed->top.n ||
+        feed_pick(feed, CALL_HEAD, height, 1, 0) == feed->own)
+        return true;
+    int64_t block_ms = view_block_ms(feed->view, view_head(feed->view));
+    if (block_ms <= 0)
+        return true;
+    if (zclock_mono() >= feed->backlog_until_ms) {
+        feed->backlog_until_ms = zclock_mono() + MINUTE_MS;
+        feed->backlog_left = MINUTE_MS / block_ms + BACKLOG_GAIN;
+    }
+    return feed->backlog_left-- > 0;
+}
+
 void feed_schedule(struct feed *feed)
 {
     spare_requests(feed);
@@ -69,7 +91,7 @@ void feed_schedule(struct feed *feed)
         uint64_t room = feed->next + FEED_WINDOW - 1 - height;
         uint64_t limit = feed->full_from.n < feed->top.n + 1 ? feed->full_from.n : feed->top.n + 1;
         uint32_t count = full ? 1 : header_count(feed, height, limit);
-        if (room < count)
+        if (room < count || !admit_block(feed, height))
             return;
         open_slots(feed, height, count, full);
     }

@@ -1,6 +1,7 @@
 /* Basic operations on the feed's state, which decide nothing and make no RPC calls. A stop or a
  * retry is only marked here, and carried out when the current event ends. */
 #include <assert.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -96,6 +97,12 @@ void feed_trouble(struct feed *feed, const struct fault *fault)
 }
 
 /* --- endpoints --- */
+
+json_t *feed_build_header_params(uint64_t lowest, uint64_t highest)
+{
+    return json_pack("{s:o, s:o}", "minHeight", json_sprintf("%" PRIu64, lowest), "maxHeight",
+                     json_sprintf("%" PRIu64, highest));
+}
 
 /* Returns an endpoint's URL for messages, or "nobody" for RPC_ANY. */
 const char *feed_url(const struct feed *feed, uint32_t endpoint)

@@ -13,6 +13,7 @@
 #define HALTED_PAUSE_MS 750
 #define RUNNING_PAUSE_MS 2000
 #define IDLE_PAUSE_MS 5000
+#define LONG_HALT_MS 60000
 #define SETTLE_MS 5000
 #define SETTLE_CHECK_MS 10
 
@@ -126,6 +127,19 @@ static void update_report(struct rollcall *rollcall)
 
 /* --- when to look --- */
 
+/* Returns the least pause for a provider of an agent, whose limit the key's watch needs. No halt
+ * can be found before its latest block is late, and a long one changes slowly. */
+static int64_t compute_provider_pause_ms(const struct rollcall *rollcall, const struct probe *probe)
+{
+    if (!rollcall->config.rpc || probe->endpoint == 0)
+        return 0;
+    if (rollcall->judgement == JUDGED_HALTED)
+        return zclock_mono() - rollcall->halted_ms >= LONG_HALT_MS ? IDLE_PAUSE_MS : 0;
+    if (probe->look.kind != LOOK_RUNNING || rollcall->hints.halt_block != 0)
+        return 0;
+    return probe->look.block_born_ms + JUDGE_LATE_MS - zclock_mono();
+}
+
 /* Returns how long to wait after the probe's look. A node that is slow to answer, as with the
  * votes of a thousand rounds, rests for as long as the look took. */
 static int64_t compute_pause_ms(const struct rollcall *rollcall, const struct probe *probe)
@@ -137,6 +151,9 @@ static int64_t compute_pause_ms(const struct rollcall *rollcall, const struct pr
         pause_ms = HALTED_PAUSE_MS;
     else if (rollcall->hints.may_idle && probe->look.kind != LOOK_RUNNING)
         pause_ms = IDLE_PAUSE_MS;
+    int64_t least_ms = compute_provider_pause_ms(rollcall, probe);
+    if (pause_ms < least_ms)
+        pause_ms = least_ms;
     return probe->look.kind == LOOK_COUNTED && took_ms > pause_ms ? took_ms : pause_ms;
 }
 

@@ -66,6 +66,7 @@ struct call {
     bool is_urgent;    /* a transaction, which waits for no pace */
     struct rpc_needs needs;
     struct subject subject;
+    int64_t made_ms;
     uint32_t lags;         /* tries that met a node which had not reached the height */
     int64_t not_before_ms; /* after such a try */
     rpc_done *done;
@@ -96,6 +97,7 @@ enum spare_way {
     SPARE_SEND,       /* at the endpoint's pace */
     SPARE_SEND_FIRST, /* at once */
     SPARE_WAIT,       /* until a running call has ended */
+    SPARE_YIELD,      /* until the provider's limit has room next to the key's watch */
     SPARE_SHARE,
     SPARE_REFUSE,
 };

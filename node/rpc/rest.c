@@ -7,14 +7,19 @@
 #define LONGEST_MS 60000
 #define NO_REPLY_LONGEST_MS 3000
 #define LATER_MS 3000 /* no limit by the second refuses for so long */
-#define LIMIT_MIN 30  /* after fewer answers, it was not this agent that used the limit up */
+#define GLITCH_MS 15000
+#define LIMIT_MIN 30 /* after fewer answers, it was not this agent that used the limit up */
 #define LIMIT_MS 600000
+#define MINUTE_MS 60000
+#define SHARE_SECONDS 10
+#define SHARE_EIGHTHS 6 /* and one more for each minute of growth */
+#define YIELD_MS 5000
 
-static uint32_t count_recent_answers(const struct rest *rest, int64_t now_ms)
+static uint32_t count_recent_answers(const struct rest *rest, int64_t seconds, int64_t now_ms)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < REST_SECONDS; i++)
-        if (now_ms / 1000 - rest->minute[i].second < REST_SECONDS)
+        if (now_ms / 1000 - rest->minute[i].second < seconds)
             count += rest->minute[i].answers;
     return count;
 }
@@ -57,6 +62,11 @@ static void extend_streak(struct rest_streak *streak, int64_t longest_ms, int64_
     streak->until_ms = now_ms + (rest_ms < longest_ms ? rest_ms : longest_ms);
 }
 
+static bool is_limit_known(const struct rest *rest, int64_t now_ms)
+{
+    return rest->limit > 0 && now_ms < rest->share_grows_ms + LIMIT_MS;
+}
+
 /* Records a "later", and returns whether it has lasted long enough to be a failure (R3). */
 static bool record_later(struct rest *rest, int64_t now_ms)
 {
@@ -64,10 +74,15 @@ static bool record_later(struct rest *rest, int64_t now_ms)
         rest->later_since_ms = now_ms;
     if (now_ms - rest->later_since_ms < LATER_MS)
         return false;
-    uint32_t answers = count_recent_answers(rest, rest->later_since_ms);
-    if (answers >= LIMIT_MIN) {
+    if (rest->suspected_ms == 0 || now_ms - rest->suspected_ms >= LIMIT_MS)
+        rest->suspected_ms = rest->later_since_ms;
+    if (now_ms - rest->suspected_ms < GLITCH_MS)
+        return true;
+    uint32_t answers = count_recent_answers(rest, REST_SECONDS, rest->later_since_ms);
+    if (answers >= LIMIT_MIN && rest->limit_met_ms != rest->later_since_ms) {
+        rest->share_grows_ms = now_ms + (is_limit_known(rest, now_ms) ? LIMIT_MS : 0);
         rest->limit = answers;
-        rest->limit_until_ms = rest->later_since_ms + LIMIT_MS;
+        rest->limit_met_ms = rest->later_since_ms;
     }
     return true;
 }
@@ -77,6 +92,8 @@ void rest_record_failure(struct rest *rest, struct rest_call call, enum rest_fai
 {
     if (call.is_for_key)
         rest->watch_failed_ms = now_ms;
+    if (call.is_for_key && failure == REST_LATER)
+        rest->yield_until_ms = now_ms + YIELD_MS;
     if (failure == REST_LATER && !record_later(rest, now_ms))
         return;
     if (call.sent_ms < rest->all.failed_ms)
@@ -98,6 +115,17 @@ bool rest_bars_call(const struct rest *rest, struct rest_call call, int64_t now_
         return is_resting && !rest_lets_watch_try(rest, now_ms);
     for (uint32_t i = 0; i < REST_KINDS; i++)
         is_resting |= rest->kinds[i].kind == call.kind && now_ms < rest->kinds[i].until_ms;
-    return is_resting || (now_ms < rest->limit_until_ms &&
-                          count_recent_answers(rest, now_ms) >= rest->limit - rest->limit / 4);
+    return is_resting;
+}
+
+bool rest_is_kept_for_watch(const struct rest *rest, uint32_t running, int64_t now_ms)
+{
+    if (now_ms < rest->yield_until_ms)
+        return true;
+    if (!is_limit_known(rest, now_ms))
+        return false;
+    int64_t grown_ms = now_ms > rest->share_grows_ms ? now_ms - rest->share_grows_ms : 0;
+    int64_t a_minute = rest->limit * (SHARE_EIGHTHS + grown_ms / MINUTE_MS) / 8;
+    return count_recent_answers(rest, SHARE_SECONDS, now_ms) + running >=
+           a_minute * SHARE_SECONDS / REST_SECONDS;
 }

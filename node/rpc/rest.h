@@ -5,9 +5,14 @@
  *
  *   R1 the key's watch rests only after a failure of its own, and for ten seconds at most.
  *   R2 a kind of call that keeps failing while others are answered rests alone.
- *   R3 a provider that says "later" for seconds has a limit by the minute. What it had answered
- *      until then is taken for that limit, and a quarter of it is kept for the key's watch.
- *      Shorter refusals are left to pace.h.
+ *   R3 a provider that says "later" for 15 s, or for 3 s twice in ten minutes, has a limit by the
+ *      minute. What it had answered until then is taken for that limit. Other calls than the
+ *      watch's then wait while the last ten seconds have used three quarters of their part of it,
+ *      so that no burst can take what the watch will need. Shorter refusals are left to pace.h.
+ *   R4 that share grows with each minute, since the refusal can have had a different cause. If
+ *      the limit is met again, it only begins to grow after ten minutes.
+ *   R5 after the watch was told "later", the others wait for five seconds. Otherwise they could
+ *      take each call that the provider allows again.
  *
  * Times are those of a clock that never steps, and are above 0. */
 #ifndef STAGGER_NODE_RPC_REST_H
@@ -42,8 +47,10 @@ struct rest {
     struct rest_streak all, kinds[REST_KINDS];
     int64_t watch_failed_ms; /* 0: the watch has not failed since the latest answer */
     int64_t later_since_ms;  /* 0: nothing was put off since then */
-    uint32_t limit;          /* calls a minute, until: */
-    int64_t limit_until_ms;
+    int64_t yield_until_ms;  /* of R5 */
+    int64_t suspected_ms;    /* later_since_ms of a first refusal of 3 s; 0: there was none */
+    uint32_t limit;          /* calls a minute; 0: none was met */
+    int64_t limit_met_ms, share_grows_ms;
     struct rest_second {
         int64_t second;
         uint32_t answers;
@@ -56,6 +63,10 @@ void rest_record_failure(struct rest *rest, struct rest_call call, enum rest_fai
 
 /* Returns whether the call must not be sent now. */
 bool rest_bars_call(const struct rest *rest, struct rest_call call, int64_t now_ms);
+
+/* Returns whether other calls have to wait for the sake of the key's watch, while so many are
+ * `running`. */
+bool rest_is_kept_for_watch(const struct rest *rest, uint32_t running, int64_t now_ms);
 
 /* Returns whether the key's watch can send a call now, whatever holds up the others. */
 bool rest_lets_watch_try(const struct rest *rest, int64_t now_ms);

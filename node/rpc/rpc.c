@@ -30,6 +30,7 @@
 #define HEAD_FIRST_MS 1000
 #define HEAD_MAX_MS 60000
 #define SUSPECT_MS 600000
+#define YIELD_MS 500
 
 /* What shows a node's head: whatever answers a call of the first one. reply_status() reads them all. */
 static const char *const heads[] = {"status", "commit", RPC_BLOCK_WITHOUT_TXS};
@@ -159,6 +160,8 @@ static int64_t measure_unsent_ms(const struct call *call, enum spare_way way)
         return 0;
     if (way == SPARE_WAIT)
         return INT64_MAX;
+    if (way == SPARE_YIELD)
+        return YIELD_MS;
     return left_ms > 0 ? left_ms : -1;
 }
 
@@ -281,6 +284,7 @@ uint64_t rpc_call_with(struct rpc *rpc, const char *method, json_t *params, uint
     call->ticket = ++rpc->last_ticket;
     call->wanted = endpoint;
     call->needs = needs;
+    call->made_ms = zclock_mono();
     spare_drop_results(rpc, RPC_ANY);
     call->is_head = endpoint != RPC_ANY && strcmp(method, heads[0]) == 0;
     if (call->is_head && zclock_mono() < rpc->endpoints[endpoint].head_until_ms)

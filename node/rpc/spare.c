@@ -122,6 +122,17 @@ static bool is_being_asked(const struct rpc *rpc, const struct call *call, uint3
     return false;
 }
 
+/* Decides for a call that is not the watch's. It waits rather than fails, since the feed would
+ * fetch its whole window again. After a rest, one call finds out for all. */
+static enum spare_way choose_way_after_watch(const struct rpc *rpc, const struct call *call,
+                                             const struct endpoint *provider)
+{
+    bool can_wait = call->wanted != RPC_ANY && zclock_mono() - call->made_ms < 2 * rpc->timeout_ms;
+    if (rest_is_kept_for_watch(&provider->rest, provider->running, zclock_usecs() / 1000))
+        return can_wait ? SPARE_YIELD : SPARE_REFUSE;
+    return provider->rest.all.until_ms != 0 && provider->running > 0 ? SPARE_WAIT : SPARE_SEND;
+}
+
 enum spare_way spare_choose_way(const struct rpc *rpc, const struct call *call, uint32_t endpoint)
 {
     const struct endpoint *provider = &rpc->endpoints[endpoint];
@@ -139,8 +150,8 @@ enum spare_way spare_choose_way(const struct rpc *rpc, const struct call *call, 
         return SPARE_REFUSE;
     if (is_being_asked(rpc, call, endpoint))
         return SPARE_WAIT;
-    if (!call->needs.is_for_key) /* after a rest, one call finds out for all */
-        return rest->all.until_ms != 0 && provider->running > 0 ? SPARE_WAIT : SPARE_SEND;
+    if (!call->needs.is_for_key)
+        return choose_way_after_watch(rpc, call, provider);
     if (rest_lets_watch_try(rest, now_us / 1000))
         return SPARE_SEND_FIRST;
     /* A round of the watch that waited here could not begin again for a start. */

@@ -69,6 +69,57 @@ class Providers(unittest.TestCase):
         time.sleep(120)
         self.await_spare(host, 14)
 
+    def test_a_backlog_stays_within_a_limit_that_is_not_known(self) -> None:
+        host = self.start_maintenance(Shape(validators=8, block_s=2))
+        host.provider.failure = 502
+        time.sleep(300)
+        host.provider.failure, host.provider.limit = 0, 300
+        time.sleep(15)
+        self.await_spare(host, 8)
+        time.sleep(200)
+        self.assert_follows(host, 3)
+        self.assertNotIn("status 429", host.log.read_text())
+
+    def test_a_tight_limit_by_the_second_serves_the_key(self) -> None:
+        host = self.start_maintenance(Shape(validators=8, block_s=2))
+        host.provider.limit, host.provider.limit_s = 3, 2.5
+        time.sleep(90)
+        self.await_spare(host, 14)
+
+    def test_a_short_refusal_is_not_taken_for_a_limit(self) -> None:
+        host = self.start_maintenance(Shape(validators=8, block_s=2))
+        time.sleep(60)
+        host.provider.failure = 429
+        time.sleep(8)
+        host.provider.failure = 0
+        time.sleep(60)
+        self.assert_follows(host, 3)
+
+    def test_a_first_start_next_to_a_node_that_loads(self) -> None:
+        host = self.enterContext(LargeHost(Shape()))
+        host.is_loading = True
+        host.launch_agent()
+        time.sleep(10)
+        self.assertLessEqual(count_calls(host.provider.server, 60), 100, host.provider.server.asked)
+        host.is_loading = False
+        poll(lambda: host.read_status().get("stage") == "running", "the agent runs", 5, 1)
+
+    def test_calls_while_the_node_of_a_turn_loads(self) -> None:
+        host = self.enterContext(LargeHost(Shape(validators=5, block_s=2)))
+        host.start_validator()
+        process = host.find_process()
+        host.command("reboot")
+        poll(lambda: host.find_process() != process, "the turn comes", 900, 0.5)
+        host.is_loading = True
+        time.sleep(130)  # the key is watched more closely after a start
+        self.assertLessEqual(count_calls(host.provider.server, 60), 100, host.provider.server.asked)
+
+    def test_calls_in_a_halt_while_the_node_is_down(self) -> None:
+        host = self.start_maintenance(Shape(validators=5, block_s=2))
+        host.chain.ended.set()
+        time.sleep(130)
+        self.assertLessEqual(count_calls(host.provider.server, 60), 100, host.provider.server.asked)
+
     def test_a_load_balancer_and_a_cache_are_not_accused(self) -> None:
         host = self.start_maintenance(Shape(block_s=2))
         for host.provider.lags, host.provider.keeps_provisional in ((0, 1, 3), False), ((0,), True):

@@ -62,25 +62,54 @@ static void a_kind_that_is_not_served_rests_alone(void **state)
     assert_int_equal(tries, 5);
 }
 
-/* Returns how many of 100 calls the feed can make, a minute after 100 were followed by refusals. */
-static uint32_t count_calls_after_refusals(int64_t refused_ms)
+/* Lets the provider answer 240 calls, and refuse those that follow for so long. */
+static void meet_limit(struct rest *rest, int64_t at_ms, int64_t refused_ms)
 {
-    struct rest rest = {0};
+    for (int i = 0; i < 240; i++)
+        rest_record_answer(rest, feed, at_ms);
+    (void)count_tries(rest, feed, REST_LATER, at_ms, refused_ms);
+}
+
+/* Returns how many of 100 calls the feed can send at once. */
+static uint32_t count_burst(const struct rest *rest, int64_t at_ms)
+{
     uint32_t calls = 0;
-    for (int i = 0; i < 100; i++)
-        rest_record_answer(&rest, feed, BEGIN_MS);
-    (void)count_tries(&rest, feed, REST_LATER, BEGIN_MS, refused_ms);
-    for (; calls < 100 && !rest_bars_call(&rest, feed, BEGIN_MS + 61000); calls++)
-        rest_record_answer(&rest, feed, BEGIN_MS + 61000);
-    assert_false(rest_bars_call(&rest, watch, BEGIN_MS + 61000));
+    while (calls < 100 && !rest_is_kept_for_watch(rest, calls, at_ms))
+        calls++;
     return calls;
 }
 
 static void a_quarter_of_a_limit_is_for_the_watch(void **state)
 {
+    struct rest rest = {0}, glitch = {0};
     (void)state;
-    assert_int_equal(count_calls_after_refusals(10000), 75);
-    assert_int_equal(count_calls_after_refusals(1000), 100);
+    meet_limit(&rest, BEGIN_MS, 40000);
+    assert_int_equal(count_burst(&rest, BEGIN_MS + 61000), 30);
+    for (int i = 0; i < 25; i++)
+        rest_record_answer(&rest, watch, BEGIN_MS + 61000);
+    assert_int_equal(count_burst(&rest, BEGIN_MS + 61000), 5);
+    meet_limit(&glitch, BEGIN_MS, 10000);
+    assert_int_equal(count_burst(&glitch, BEGIN_MS + 61000), 100);
+}
+
+static void the_share_grows_until_the_limit_is_met_again(void **state)
+{
+    struct rest rest = {0};
+    (void)state;
+    meet_limit(&rest, BEGIN_MS, 40000);
+    assert_int_equal(count_burst(&rest, BEGIN_MS + 220000), 45);
+    assert_int_equal(count_burst(&rest, BEGIN_MS + 700000), 100);
+    meet_limit(&rest, BEGIN_MS + 230000, 10000);
+    assert_int_equal(count_burst(&rest, BEGIN_MS + 700000), 30);
+}
+
+static void others_wait_after_the_watch_was_put_off(void **state)
+{
+    struct rest rest = {0};
+    (void)state;
+    (void)count_tries(&rest, watch, REST_LATER, BEGIN_MS, 1);
+    assert_int_equal(count_burst(&rest, BEGIN_MS + 4000), 0);
+    assert_int_equal(count_burst(&rest, BEGIN_MS + 5000), 100);
 }
 
 int main(void)
@@ -90,6 +119,8 @@ int main(void)
         cmocka_unit_test(calls_that_fail_together_count_once),
         cmocka_unit_test(a_kind_that_is_not_served_rests_alone),
         cmocka_unit_test(a_quarter_of_a_limit_is_for_the_watch),
+        cmocka_unit_test(the_share_grows_until_the_limit_is_met_again),
+        cmocka_unit_test(others_wait_after_the_watch_was_put_off),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,7 +11,7 @@ import threading
 import time
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
-from functools import partial
+from functools import lru_cache, partial
 from typing import Any
 
 from tests.reference import light
@@ -45,6 +45,25 @@ class Signer:
         size = ctypes.c_ulonglong(len(message))
         SODIUM.crypto_sign_detached(signature, None, message, size, self.secret)
         return signature.raw
+
+
+@lru_cache(1000)
+def encode_member(member: Member) -> bytes:
+    return bytes(field(1, field(1, member[1])) + field(2, member[2]))
+
+
+def hash_members(members: list[Member]) -> bytes:
+    return bytes(light.tree(list(map(encode_member, members))))
+
+
+def hash_commit(commit: Json, stamp: tuple[int, int]) -> bytes:
+    """Does what light.commit_hash() does, several times as fast, for votes of one time."""
+    absent = field(1, light.ABSENT) + field(3, light.timestamp(light.ZERO_TIME))
+    before_address = field(1, light.FOR_BLOCK) + field(2, bytes(20))[:-20]
+    before_signature = field(3, light.timestamp(stamp)) + field(4, bytes(64))[:-64]
+    return bytes(light.tree([
+        absent if vote is NO_VOTE else before_address + vote[1] + before_signature + vote[3]
+        for vote in commit["sigs"]]))
 
 
 def describe_member(member: Member) -> Json:
@@ -137,14 +156,14 @@ class LargeChain:
         next_members = self.draw_members(height + 1)
         header = dict.fromkeys(light.HEADER_HASHES, empty) | {
             "block": 11, "app": 0, "chain_id": CHAIN_ID, "height": height,
-            "proposer": members[0][0], "next_validators_hash": light.members_hash(next_members)}
+            "proposer": members[0][0], "next_validators_hash": hash_members(next_members)}
         if last:
             header |= {"time": last.time, "last_block_id": last.commit["id"],
-                       "last_commit_hash": light.commit_hash(last.commit),
+                       "last_commit_hash": hash_commit(last.commit, last.time),
                        "validators_hash": last.header["next_validators_hash"]}
         else:
             header |= {"time": (stamp[0] - 1, 0), "last_block_id": (empty, 1, empty),
-                       "validators_hash": light.members_hash(members)}
+                       "validators_hash": hash_members(members)}
         commit = self.sign_block(header, members, stamp)
         self.blocks[height] = Block(header, commit, members, next_members, stamp)
         self.head = height
@@ -268,7 +287,8 @@ class Provider:
     def __init__(self, chain: LargeChain) -> None:
         self.chain, self.signer, self.dice = chain, Signer(10**6), random.Random(0)
         self.lags: Sequence[int] = (0,)  # of its nodes, in blocks; each call goes to any of them
-        self.limit = 10**9  # of calls in a minute
+        self.limit = 10**9  # of calls in a span of:
+        self.limit_s = 60.0
         self.failure = 0  # an HTTP status for every call
         self.keeps_provisional = False  # as a cache does for a commit that it has fetched early
         self.tamper: Callable[[str, Json], object] = lambda _method, _result: None
@@ -277,7 +297,7 @@ class Provider:
         self.server.start()
 
     def answer(self, method: str, params: Json) -> Json | Reply:
-        while self.served and self.served[0] < time.monotonic() - 60:
+        while self.served and self.served[0] < time.monotonic() - self.limit_s:
             self.served.popleft()
         if self.failure or len(self.served) >= self.limit:
             return Reply(status=self.failure or 429)

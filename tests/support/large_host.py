@@ -165,10 +165,13 @@ class LargeHost:
     def await_status(self, holds: Callable[[Json], object], what: str) -> None:
         poll(lambda: holds(self.read_status()), what, 300, 5)
 
-    def start_agent(self) -> None:
+    def launch_agent(self) -> None:
         with self.log.open("ab") as log:
             self.agent = subprocess.Popen([self.program, "run", "--config", self.config],
                                           stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def start_agent(self) -> None:
+        self.launch_agent()
         self.await_status(lambda status: status.get("stage") == "running", "the agent runs")
 
     def start_validator(self) -> None:
