@@ -18,6 +18,8 @@
 #define RECORDS_MS 60000
 #define STUCK_MS 15000
 #define BEGIN_ANEW_MS 5000
+#define LOADING_MS 20000
+#define JAIL_FAR_MS 600000
 
 /* --- what the feed tells --- */
 
@@ -125,11 +127,20 @@ void agent_offer_permit(struct agent *agent)
     agent_event(agent, &(struct coord_event){.kind = EVENT_PERMIT});
 }
 
+/* Returns whether the node of a turn has been away for a while, and jail is far. Blocks come from
+ * providers then, and none needs an immediate reaction. */
+static bool can_await_node_calmly(const struct agent *agent)
+{
+    const struct feed_own *own = agent_get_own_node(agent);
+    return !own->answers && zclock_mono() - own->seen_ms >= LOADING_MS &&
+           agent->node.early_blocks == 0 && agent_tolerated_downtime_ms(agent) >= JAIL_FAR_MS;
+}
+
 /* In the open draw only a boundary brings a permit, and that lasts for a quarter of 4 s or more. */
 static int64_t choose_poll_ms(const struct agent *agent)
 {
     struct boundary latest;
-    if (!agent->turn.hasty)
+    if (!agent->turn.hasty || can_await_node_calmly(agent))
         return AGENT_IDLE_POLL_MS;
     if (!draw_wait_is_queued(agent))
         return AGENT_TURN_POLL_MS;
@@ -430,8 +441,7 @@ void agent_blocks_beat(struct agent *agent)
         suspend(agent);
         agent_blocks_again(agent);
     }
-    if (!draw_wait_is_queued(agent))
-        agent->turn.draw_wait = (struct draw_wait){.held_ms = 0};
+    draw_wait_poll(agent);
     if (agent->feed && agent->follow.ready && agent->follow.boundaries)
         feed_pace(agent->feed, choose_poll_ms(agent));
     look_at_records(agent);

@@ -1,4 +1,4 @@
-/* Weighs the obstacles of a request in the open draw, and names the main one (draw_wait.h). */
+/* Weighs the obstacles of a request in the draw, and names the main one (draw_wait.h). */
 #include "node/status/draw_wait.h"
 
 #include <inttypes.h>
@@ -63,25 +63,60 @@ static void keep_figures(struct draw_wait *wait, const struct boundary *latest,
         wait->away_percent = 100 * (double)draw->away / (double)draw->total;
 }
 
+/* Returns whether a request of a KIRA or DCL validator waits, in the queue or to join it. */
+static bool awaits_pause(const struct agent *agent)
+{
+    const struct coord_memory *memory = &agent->core.memory;
+    return agent->turn.started && !settings_watches_only(agent->settings) &&
+           !agent_is_follower(agent) && memory->errand != ERRAND_NONE &&
+           coord_between_turns(memory->state);
+}
+
+/* Returns whether this answer to a join leaves the wait to the draw, unlike a hold or the hours. */
+static bool is_reason_of_draw(enum coord_reason reason)
+{
+    return reason == REASON_NONE || reason == REASON_HISTORY || reason == REASON_TOO_FEW ||
+           reason == REASON_JOINS_EXHAUSTED || reason == REASON_FOREIGN_HALF ||
+           reason == REASON_WOULD_WITHHOLD || reason == REASON_STAND_BACK;
+}
+
 /* Returns whether nothing but the draw keeps the request waiting. */
 static bool is_held_by_draw(const struct agent *agent)
 {
-    return draw_wait_is_queued(agent) && agent_is_ready(agent) &&
-           !agent->turn.policy.group_withholds &&
+    if (!agent_is_ready(agent) || agent->turn.policy.group_withholds)
+        return false;
+    if (awaits_pause(agent))
+        return is_reason_of_draw(coord_may_join(&agent->core, agent_view(agent))) &&
+               !status_compute(agent).still;
+    return draw_wait_is_queued(agent) &&
            coord_may_stop(&agent->core, agent_view(agent)) == REASON_NONE &&
            !permit_check_duration(agent, agent->core.memory.expected_ms).code;
+}
+
+/* Adds the time since the previous call, if the draw held the request up then and does now. */
+static void count_held_time(struct draw_wait *wait, bool is_held)
+{
+    int64_t before_ms = wait->block_ms;
+    wait->block_ms = is_held ? zclock_mono() : 0;
+    if (is_held && before_ms != 0 && wait->block_ms - before_ms < HELD_MS / 2) /* or it is a halt */
+        wait->held_ms += wait->block_ms - before_ms;
+}
+
+void draw_wait_poll(struct agent *agent)
+{
+    if (awaits_pause(agent))
+        count_held_time(&agent->turn.draw_wait, is_held_by_draw(agent));
+    else if (!draw_wait_is_queued(agent))
+        agent->turn.draw_wait = (struct draw_wait){.held_ms = 0};
 }
 
 void draw_wait_take_block(struct agent *agent)
 {
     struct draw_wait *wait = &agent->turn.draw_wait;
     struct boundary latest;
-    int64_t before_ms = wait->block_ms;
-    wait->block_ms = is_held_by_draw(agent) ? zclock_mono() : 0;
+    count_held_time(wait, is_held_by_draw(agent));
     if (wait->block_ms == 0)
         return;
-    if (before_ms != 0 && wait->block_ms - before_ms < HELD_MS / 2) /* a halt is not the draw */
-        wait->held_ms += wait->block_ms - before_ms;
     if (!boundaries_latest(agent->follow.boundaries, &latest) ||
         latest.at->height.n == wait->weighed.n)
         return;
@@ -160,30 +195,50 @@ static const char *describe_obstacle(const struct draw_wait *wait, const struct 
     }
 }
 
+static const char *describe_wait_for_pause(const struct agent *agent, char text[FAULT_MAX])
+{
+    const struct agent_reason why = status_compute(agent).why;
+    const struct draw *draw = agent_draw(agent);
+    const char *sentence = why.code ? why.sentence : "it is joining the queue again";
+    if (!draw || draw->live_count >= draw->reference_count)
+        return text_fit(text, FAULT_MAX, "%s", sentence);
+    return text_fit(text, FAULT_MAX,
+                    "%.280s. Only %u of %u validators are live (`stagger chain validators` lists "
+                    "them)",
+                    sentence, draw->live_count, draw->reference_count);
+}
+
+static const char *describe_cause(const struct agent *agent, char text[FAULT_MAX])
+{
+    struct boundary latest;
+    if (awaits_pause(agent))
+        return describe_wait_for_pause(agent, text);
+    if (boundaries_latest(agent->follow.boundaries, &latest))
+        return describe_obstacle(&agent->turn.draw_wait, latest.at, text);
+    const struct agent_permit permit = permit_decide(agent, agent->core.memory.expected_ms);
+    return text_fit(text, FAULT_MAX, "%s", permit.why.sentence);
+}
+
 static const char *advise_skipping_turn(const struct agent *agent)
 {
     if (agent->core.memory.errand != ERRAND_REBOOT)
         return "`stagger pause --force --reason urgent`";
-    return "the same command with --now, which takes no turn";
+    return "the same command with --now, which takes no turn; the chain stops if a third is down";
 }
 
 void concerns_check_draw(const struct agent *agent, struct concerns *all)
 {
     const struct draw_wait *wait = &agent->turn.draw_wait;
     char cause[FAULT_MAX], waited[INPUT_DURATION_MAX];
-    struct boundary latest;
     bool is_clock = find_main_obstacle(wait) == HELD_BY_CLOCK;
     bool is_due = wait->held_ms >= HELD_MS || (is_clock && agent->follow.clock_off_ms == 0);
     if (!is_due || !is_held_by_draw(agent))
         return;
-    const struct agent_permit permit = permit_decide(agent, agent->core.memory.expected_ms);
-    bool has_draw = boundaries_latest(agent->follow.boundaries, &latest);
     struct concern *concern =
         concern_add(all, MESSAGE_CARE, MESSAGE_WARNING, "draw", 0,
                     "the requested turn has not come in %s: %s. If the work cannot wait, "
                     "choose a quiet moment for %s",
-                    concern_format_duration(wait->held_ms, waited),
-                    has_draw ? describe_obstacle(wait, latest.at, cause) : permit.why.sentence,
+                    concern_format_duration(wait->held_ms, waited), describe_cause(agent, cause),
                     advise_skipping_turn(agent));
     if (is_clock)
         concern_set_remedy(agent, concern, SHELL_LINE("timedatectl", "set-ntp", "true"));
