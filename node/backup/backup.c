@@ -278,12 +278,24 @@ static bool where(const struct backup *backup, struct fault *fault)
     return fault_within(fault, text);
 }
 
-/* Brings what was copied ahead up to date, and returns it as copy_into() does; -1 if there is nothing of that, or it cannot be used. */
-static int finish(const struct backup *backup, int data, int beside, const char *ahead,
-                  const char *part, const char *version)
+/* Writes the name of the latest early copy, which has the time at which it was begun, or "". */
+static void find_early_copy(const struct backup *backup, char name[BACKUP_NAME_MAX])
 {
+    char(*names)[BACKUP_NAME_MAX];
+    size_t count;
+    (void)!backup_names_find(backup, backup->folder, backup_is_early_name, &names, &count, NULL);
+    snprintf(name, BACKUP_NAME_MAX, "%s", count > 0 ? names[count - 1] : "");
+    free(names);
+}
+
+/* Brings what was copied ahead up to date, and returns it as copy_into() does; -1 if there is nothing of that, or it cannot be used. */
+static int finish(const struct backup *backup, int data, int beside, const char *part,
+                  const char *version)
+{
+    char ahead[BACKUP_NAME_MAX];
     struct mark note;
-    if (!marked_read(beside, ahead, &note) || strcmp(note.label, version) != 0 ||
+    find_early_copy(backup, ahead);
+    if (!*ahead || !marked_read(beside, ahead, &note) || strcmp(note.label, version) != 0 ||
         strcmp(note.data, backup->data) != 0)
         return -1;
     int to = backup_open_in_use(beside, ahead, NULL);
@@ -308,8 +320,7 @@ static bool version_of(const struct backup *backup, char version[RUNTIME_TARGET_
 
 static bool make(const struct backup *backup, const char *name, struct fault *fault)
 {
-    char part[BACKUP_NAME_MAX + sizeof BACKUP_PART],
-        ahead[BACKUP_NAME_MAX + sizeof BACKUP_AHEAD_PART], version[RUNTIME_TARGET_MAX];
+    char part[BACKUP_NAME_MAX + sizeof BACKUP_PART], version[RUNTIME_TARGET_MAX];
     int OPENED data = disk_folder(backup->data, fault);
     int OPENED beside = data < 0 ? -1 : backups_open(backup, data, fault);
     if (beside < 0)
@@ -318,12 +329,11 @@ static bool make(const struct backup *backup, const char *name, struct fault *fa
         return !backup_belongs_to_other_node(backup, beside, name) ||
                fault_set(fault, "%s exists and belongs to a different node", name);
     snprintf(part, sizeof part, "%s" BACKUP_PART, name);
-    snprintf(ahead, sizeof ahead, "%s" BACKUP_AHEAD_PART, name);
     backup_remove_parts(backup, backup->folder, true);
     backup_reserve_room(backup);
     if (!version_of(backup, version, fault))
         return false;
-    int OPENED to = finish(backup, data, beside, ahead, part, version);
+    int OPENED to = finish(backup, data, beside, part, version);
     if (to < 0) {
         (void)!backup_remove_early_copies(backup, NULL); /* its room is needed */
         to = copy_into(backup, data, beside, part, version, fault);

@@ -97,8 +97,8 @@ MUST_CHECK bool backup_look(const struct backup *backup, struct fault *fault);
 MUST_CHECK bool backup_measure(const struct backup *backup, char *text, size_t size,
                                struct fault *fault);
 
-/* Copies what it can for one of this name while the node runs: backup_make() then has little left to do. Large data that would
- * have to be copied twice are a fault, and nothing is lost by that. */
+/* Copies what it can while the node runs: the next backup_make(), of any name, then has little left
+ * to do. Large data that would have to be copied twice are a fault, and nothing is lost by that. */
 MUST_CHECK bool backup_ahead(const struct backup *backup, const char *name, struct fault *fault);
 
 /* Makes it; when it is there already, nothing is left to do. */

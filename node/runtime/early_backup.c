@@ -5,14 +5,12 @@
 
 #define RENEW_MS 3600000
 
-/* Forgets the backup's name and reports why, if the early copy has failed. */
+/* Reports why, if the early copy has failed. */
 static void on_copied(void *owner, bool ok, const char *text)
 {
     struct early_backup *early = owner;
-    if (ok)
-        return;
-    early->name[0] = '\0';
-    runtime_progress(early->runtime, -1, "no backup is begun before the node stops: %s", text);
+    if (!ok)
+        runtime_progress(early->runtime, -1, "no backup is begun before the node stops: %s", text);
 }
 
 void early_backup_start(struct early_backup *early, struct runtime *runtime, zloop_t *loop,
@@ -27,8 +25,9 @@ void early_backup_start(struct early_backup *early, struct runtime *runtime, zlo
     early->runtime = runtime;
     early->patch_ms = 0;
     snprintf(early->target, sizeof early->target, "%s", target);
-    backup_name(last, early->name);
-    if (!backup_run(&early->run, &config, BACKUP_AHEAD, early->name, &fault))
+    char name[BACKUP_NAME_MAX];
+    backup_name(last, name);
+    if (!backup_run(&early->run, &config, BACKUP_AHEAD, name, &fault))
         on_copied(early, false, fault.text);
 }
 
@@ -42,8 +41,9 @@ void early_backup_start_for_patch(struct early_backup *early, zloop_t *loop,
         (early->patch_ms != 0 && zclock_mono() - early->patch_ms < RENEW_MS))
         return;
     early->patch_ms = zclock_mono();
-    backup_name(last, early->name);
-    (void)!backup_run(&early->run, &config, BACKUP_AHEAD, early->name, NULL);
+    char name[BACKUP_NAME_MAX];
+    backup_name(last, name);
+    (void)!backup_run(&early->run, &config, BACKUP_AHEAD, name, NULL);
 }
 
 void early_backup_drop_for_patch(struct early_backup *early, zloop_t *loop,
@@ -54,7 +54,6 @@ void early_backup_drop_for_patch(struct early_backup *early, zloop_t *loop,
         return;
     early_backup_cancel(early);
     early->patch_ms = 0;
-    early->name[0] = '\0';
     (void)!backup_run(&early->run, &config, BACKUP_DROP_AHEAD, NULL, NULL);
 }
 
@@ -64,17 +63,11 @@ void early_backup_take_name(struct early_backup *early, const char *last,
     if (early->patch_ms == 0)
         early_backup_cancel(early);
     early->patch_ms = 0;
-    if (*early->name)
-        memcpy(name, early->name, BACKUP_NAME_MAX);
-    else
-        backup_name(last, name);
-    early->target[0] = early->name[0] = '\0';
+    early->target[0] = '\0';
+    backup_name(last, name);
 }
 
-/* An unfinished copy is useless, so its name is forgotten. */
 void early_backup_cancel(struct early_backup *early)
 {
-    if (early->run)
-        early->name[0] = '\0';
     backup_run_stop(&early->run);
 }

@@ -2,7 +2,7 @@
  *
  *     some blocks before   early_backup_start() --> thread: backup_ahead()
  *     a patch waits        early_backup_start_for_patch(), the same with hard links alone
- *     the node is down     early_backup_take_name() --> backup_make() of that name
+ *     the node is down     early_backup_take_name() --> backup_make(), which finishes the copy
  */
 #ifndef STAGGER_NODE_RUNTIME_EARLY_BACKUP_H
 #define STAGGER_NODE_RUNTIME_EARLY_BACKUP_H
@@ -14,7 +14,6 @@ struct early_backup {
     struct runtime *runtime;
     struct backup_run *run;
     char target[RUNTIME_TARGET_MAX]; /* the version that the backup precedes; "" for none */
-    char name[BACKUP_NAME_MAX];      /* "" while there is none */
     int64_t patch_ms; /* zclock_mono() when it was begun for a patch; 0: it was not */
 };
 
@@ -33,9 +32,9 @@ void early_backup_start_for_patch(struct early_backup *early, zloop_t *loop,
 void early_backup_drop_for_patch(struct early_backup *early, zloop_t *loop,
                                  const struct settings *settings);
 
-/* Writes the name for the backup that is made now: that of the early copy, or else a new one after
- * `last`. It resets `early`. An upgrade's copy that is still in progress is cancelled. A patch's
- * continues, since the backup would have to make the same links. */
+/* Writes the name for the backup that is made now, which sorts after `last`, and resets `early`. An
+ * upgrade's copy that is still in progress is cancelled. A patch's continues, since the backup
+ * would have to make the same links. */
 void early_backup_take_name(struct early_backup *early, const char *last,
                             char name[BACKUP_NAME_MAX]);
 

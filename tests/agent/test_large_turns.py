@@ -128,12 +128,16 @@ class Backups(HostCase):
         self.request_patch(host)
         host.command("reboot", "--cancel")
         poll(lambda: not list(host.home.glob("data-backup*")), "the copy is removed", 10, 1)
-        backup = host.home / self.request_patch(host)
+        begun = self.request_patch(host)
+        inode = (host.home / f"{begun}.ahead.part").stat().st_ino
+        time.sleep(10)
         (tables / "000001.ldb").unlink()
         write_file(tables / "000003.log", "late")
         host.chain.shape = Shape()
         poll(lambda: host.version == "1.0.1", "the patch runs", 1800, 3)
-        self.assertEqual(list(host.home.glob("data-backup*")), [backup])
+        backup, = host.home.glob("data-backup*")
+        self.assertEqual(backup.stat().st_ino, inode)
+        self.assertGreater(backup.name, begun, "it has the data of the stop")
         self.assertEqual({path.name: path.read_text() for path in (backup / "state.db").iterdir()},
                          {"000002.ldb": "early", "000003.log": "late"})
 
