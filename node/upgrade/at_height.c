@@ -420,7 +420,8 @@ static void gather_facts(struct agent *agent, bool ours)
     remember_early_upgrade_info(at_height);
     check_halt_settings(agent, ours);
     find_upgrade_in_log(agent);
-    facts->signed_to = facts->node == HEIGHT_NODE_ENDS ? place_signed_height(tree->home) : 0;
+    if (facts->node == HEIGHT_NODE_ENDS && facts->asked.height > 0)
+        facts->signed_to = place_signed_height(tree->home);
     if (!at_height_is_switching(agent))
         follow_life(agent);
     if (life_owes_install(&agent->owner.life))

@@ -354,11 +354,21 @@ static bool file_is_fit(int fd, bool plain_only, char error[INPUT_ERROR_MAX])
     return true;
 }
 
-static bool file_read(int fd, size_t max, char *text, size_t *size, char error[INPUT_ERROR_MAX])
+/* Reads into *text, which the caller frees even after a failure. A small file gets a small buffer:
+ * one of `max` bytes would be mapped and unmapped for each file that an agent polls. */
+static bool file_read(int fd, size_t max, char **text, size_t *size, char error[INPUT_ERROR_MAX])
 {
+    const size_t small = 4096;
     *size = 0;
-    for (;;) {
-        ssize_t got = input_read(fd, text + *size, max + 1 - *size, INPUT_PATIENCE_MS);
+    for (size_t room = 0;;) {
+        if (*size == room) {
+            room = room == 0 && max > small ? small : max + 1;
+            char *larger = realloc(*text, room + 1);
+            if (!larger)
+                return input_fail(error, "out of memory");
+            *text = larger;
+        }
+        ssize_t got = input_read(fd, *text + *size, room - *size, INPUT_PATIENCE_MS);
         if (got < 0)
             return input_fail(error, "it cannot be read: %s", input_trouble(errno));
         *size += (size_t)got;
@@ -367,7 +377,7 @@ static bool file_read(int fd, size_t max, char *text, size_t *size, char error[I
         if (got == 0)
             break;
     }
-    text[*size] = '\0';
+    (*text)[*size] = '\0';
     return true;
 }
 
@@ -396,11 +406,7 @@ bool input_file(const char *path, size_t max, bool plain_only, char **text, size
     int fd = input_open(path, O_NONBLOCK); /* a pipe without a writer is empty */
     if (fd < 0)
         return input_fail(error, "it cannot be opened: %s", strerror(errno));
-    bool good = file_is_fit(fd, plain_only, error);
-    if (good) {
-        *text = malloc(max + 2);
-        good = *text ? file_read(fd, max, *text, size, error) : input_fail(error, "out of memory");
-    }
+    bool good = file_is_fit(fd, plain_only, error) && file_read(fd, max, text, size, error);
     close(fd);
     if (!good) {
         free(*text);
