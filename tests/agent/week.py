@@ -1,13 +1,14 @@
 """One agent follows a chain for a week, with a patch each day and a provider that is unreliable.
 
-    python3 -m tests.support.on_clock python3 -m tests.agent.week [--blocks N] [--days N]
+    python3 -m tests.support.on_clock --grid 1 python3 -m tests.agent.week [OPTIONS]
 
 No one is paged. The agent's memory and descriptors stay within a tenth of the first day's, its
-folder below FOLDER_MAX, and it keeps two backups. Fewer blocks make the days shorter.
+folder below FOLDER_MAX, and it keeps two backups. Fewer or faster blocks make the days shorter.
 """
 import argparse
 import random
 import re
+import statistics
 import time
 from pathlib import Path
 from typing import NamedTuple
@@ -18,6 +19,7 @@ from tests.support.net import need_stagger, poll
 
 FOLDER_MAX = 20 << 20  # two journals of 8 MB, and small records
 BACKUPS_MAX = 2
+VALIDATORS = 5  # the fewest with which the operator's gets a turn
 HABIT_S = 600
 LOAD_S = 45  # for which the provider is the only source in each turn
 
@@ -62,13 +64,18 @@ def play_day(host: LargeHost, day: int, last_block: int) -> Usage:
     draw_habit(host.provider, dice)
     install_patch(host, version)
     time.sleep(HABIT_S)
+    samples = [measure_usage(host)]
     while host.chain.head < last_block:
         draw_habit(host.provider, dice)
         time.sleep(HABIT_S)
-    usage, status = measure_usage(host), host.read_status()
+        samples.append(measure_usage(host))
+    # A single sample can include a connection or a file that is only open for a moment.
+    usage = Usage(*map(statistics.median_high, zip(*samples, strict=True)))
+    status = host.read_status()
+    lag = max(1, 3 / host.chain.shape.block_s)
     print(f"day {day}: {usage}, {check_files(host)} bytes in its folder", flush=True)
     assert host.version == version and status["signing"], status
-    assert status["head"] >= host.chain.head - 1, status
+    assert status["head"] >= host.chain.head - lag, status
     pages = re.findall("(?m)^(?:error|critical) .*", host.pages.read_text())
     assert not pages, pages
     return usage
@@ -78,9 +85,10 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("--blocks", type=int, default=100_000)
     parser.add_argument("--days", type=int, default=7)
+    parser.add_argument("--block-time", type=float, default=Shape.block_s, help="in seconds")
     options = parser.parse_args()
     need_stagger()
-    with LargeHost(Shape()) as host:
+    with LargeHost(Shape(VALIDATORS, options.block_time)) as host:
         host.start_validator()
         host.command("notify", "--test")
         assert host.pages.read_text(), "the pager does not work"

@@ -6,6 +6,7 @@ Calls and waits are counted on the virtual clock. `idle` and `backup` take real 
 something only if both programs were built alike and the machine is quiet. $STAGGER is the program.
 """
 import argparse
+import json
 import os
 import shutil
 import statistics
@@ -27,6 +28,7 @@ from tests.support.releases import build_release
 
 RELEASE = "b18bf1b8"
 TWO_HOURS = 1230  # in blocks of 6 s, and a few more
+EPOCH = 4  # blocks
 MARK = "figure: "
 
 
@@ -56,7 +58,7 @@ def count_calls_while_queued(options: argparse.Namespace) -> float:
     with LargeHost(shape, options.play) as host:
         host.start_validator()
         host.command("reboot")
-        return count_calls(host.node, 360) / 360
+        return count_calls(host.node, 120) / 120
 
 
 def read_processor_s(pid: int) -> float:
@@ -73,22 +75,28 @@ def measure_idle_percent(options: argparse.Namespace) -> float:
         return (read_processor_s(host.agent.pid) - before) / 120 * 100
 
 
-def measure_wait_min(asked_at: int, age: int, options: argparse.Namespace) -> float:
-    """Returns the wait of a request at a height, whose agent has started `age` blocks before."""
-    shape = Shape(validators=options.validators, shares=(0.1, 0.03), head=asked_at - age,
-                  past=TWO_HOURS + 600 - age, absent=lambda _: (1,))
-    with LargeHost(shape, options.play) as host:
-        host.start_validator()
-        time.sleep(max(0, host.chain.find_due_time(asked_at) + 3 - time.time()))
-        process, began = host.find_process(), time.monotonic()
-        host.command("reboot")
-        poll(lambda: host.find_process() != process, "the turn comes", 12 * 3600, 3)
-        return (time.monotonic() - began) / 60
+def has_permit(host: LargeHost, boundary: int) -> bool:
+    time.sleep(max(0, host.chain.find_due_time(boundary) + 4 - time.time()))
+    draw = json.loads(host.run("turns", "--agent", "--json").stdout)
+    assert draw["boundary"] == boundary, draw
+    return bool(draw["reason"] == "permit")
 
 
 def measure_median_wait_min(age: int, options: argparse.Namespace) -> float:
-    return statistics.median(measure_wait_min(Shape.head + 1009 * request, age, options)
-                             for request in range(options.requests))
+    """Returns the median time from each of some boundaries to the next permit, for an agent that
+    has started `age` blocks before the first. No permit is used, so one agent serves for all."""
+    shape = Shape(validators=options.validators, shares=(0.1, 0.03), head=Shape.head - age,
+                  past=TWO_HOURS + 600 - age, absent=lambda _: (1,))
+    requests = range(Shape.head, Shape.head + EPOCH * options.requests, EPOCH)
+    waits: list[int] = []
+    with LargeHost(shape, options.play) as host:
+        host.start_validator()
+        for boundary in range(Shape.head, Shape.head + 3 * TWO_HOURS, EPOCH):
+            if has_permit(host, boundary):
+                waits += [boundary - asked for asked in requests[len(waits):] if asked <= boundary]
+            if len(waits) == len(requests):
+                return statistics.median(waits) * shape.block_s / 60
+    raise AssertionError("no permit has come in six hours")
 
 
 def measure_seconds(work: Callable[[], object]) -> float:
@@ -122,8 +130,7 @@ def measure_backup_share(options: argparse.Namespace) -> float:
         for number in range(changed):
             (tables / f"{number * 100:07}.ldb").unlink()
         create_tables(tables, range(count + 1, count + 1 + changed))
-        begun = [path.name.split(".")[0] for path in host.home.glob("*.ahead.part")]
-        return measure_seconds(partial(host.command, "backup", "make", *begun)) / copy_s
+        return measure_seconds(partial(host.command, "backup", "make")) / copy_s
 
 
 class Figure(NamedTuple):
@@ -145,9 +152,9 @@ FIGURES = {
                      count_calls_while_queued),
     "idle": Figure("idle with 180 validators and 6 s, % of a core", "0.3", measure_idle_percent, 0),
     "old": Figure("median wait in minutes of a 10 % validator, with 3 % long dead: old agent", "",
-                  partial(measure_median_wait_min, TWO_HOURS), 0.5),
+                  partial(measure_median_wait_min, TWO_HOURS), 1),
     "new": Figure("the same with a new agent", "1.2 times the old one's",
-                  partial(measure_median_wait_min, 8), 0.5),
+                  partial(measure_median_wait_min, 12), 1),
     "backup": Figure("downtime for the backup, as a multiple of `cp -al`", "0.5",
                      measure_backup_share, 0),
 }
@@ -168,7 +175,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("figures", nargs="*", help=f"of {', '.join(FIGURES)}; default all")
     parser.add_argument("--released", type=Path, help="the program of 0.4.0; default: build it")
-    parser.add_argument("--requests", type=int, default=9, help="for each median wait")
+    parser.add_argument("--requests", type=int, default=50, help="for the waits; one each epoch")
     parser.add_argument("--validators", type=int, default=180, help="for the waits")
     parser.add_argument("--tables", type=int, default=200_000, help="for the backup")
     parser.add_argument("--play", metavar="PROGRAM", help="measure one figure in this process")

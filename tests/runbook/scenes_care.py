@@ -86,6 +86,17 @@ def turn_held_up(world: World) -> None:
     time.sleep(1800)
 
 
+@scene("concerns_check_draw", says="the requested turn has not come", informs=True)
+def pause_held_up(world: World) -> None:
+    """A restart has waited for half an hour, since a different validator is down."""
+    net = world.devnet("kira", 5, "--block-time", "5s")
+    agent = world.ready(0, world.in_its_hands())
+    net.node("kill", 1)
+    agent.until(lambda status: status["draw"]["live"] == 4, "the draw misses it")
+    agent.command("reboot")
+    time.sleep(1800)
+
+
 @scene("check_endpoints", "has a problem")
 def other_node_gone(world: World) -> Acts:
     """A node of chain.others is down."""
