@@ -377,7 +377,8 @@ static bool others_make_blocks(const struct coord *c, const struct view *view,
 {
     int64_t ours = view_validator(view, c->self)->power;
     int64_t needed_of = pulse->members_weight - (silent_chain(view) ? 0 : ours);
-    return 3 * (pulse->live_weight - ours) > 2 * needed_of;
+    int64_t others = pulse->live_weight - (view_live(view, c->self) ? ours : 0);
+    return 3 * others > 2 * needed_of;
 }
 
 enum coord_reason rules_fatal(const struct coord *c, const struct view *view,

@@ -439,6 +439,20 @@ static void behind_any_trouble_the_node_runs(void **state)
     }
 }
 
+/* The power of a validator that signs nothing is missing already. */
+static void a_dead_validator_can_be_stopped_by_force(void **state)
+{
+    (void)state;
+    struct world_setup setup = world_usual();
+    setup.chain = CHAIN_OPEN;
+    setup.members = 4;
+    struct member_world *w = world_begin(&world, &setup);
+    w->silent[US] = true;
+    world_blocks(w, 4);
+    world_command(w, COMMAND_FORCE, WORLD_WORK_MS);
+    assert_false(w->node.up);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, close_world)
@@ -449,6 +463,7 @@ int main(void)
         TEST(a_force_needs_no_permit),
         TEST(a_forced_reboot_needs_no_permit_and_no_unpause),
         TEST(a_force_stops_no_chain),
+        TEST(a_dead_validator_can_be_stopped_by_force),
         TEST(a_stop_that_fails_needs_another_permit),
         TEST(what_does_not_run_is_undone),
         TEST(a_signature_from_before_the_stop_ends_no_restore),
