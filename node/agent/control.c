@@ -10,6 +10,64 @@
 #include "node/upgrade/upgrade.h"
 #include "node/backup/backup_run.h"
 
+#define BLOCKS_WAIT_MS 2000
+#define BLOCKS_AGAIN_MS 10
+
+/* --- requests that skip their turn --- */
+
+static void carry_out_urgent_request(struct agent *agent)
+{
+    struct control_client *client = agent->desk->urgent.client;
+    const struct agent_request request = agent->desk->urgent.request;
+    agent->desk->urgent.client = NULL;
+    if (!client)
+        return;
+    if (agent_is_ready(agent))
+        agent_show_head(agent);
+    agent_operator(agent, client, &request);
+}
+
+static bool can_read_own_node(const struct agent *agent)
+{
+    return agent->feed && agent_is_ready(agent) && feed_own(agent->feed)->answers;
+}
+
+/* Carries the request out once the node has answered anew, and all its blocks are read. A node that
+ * hangs must not prevent its own repair, so that wait has an end. */
+static void await_latest_blocks(void *owner)
+{
+    struct agent *agent = owner;
+    int64_t since_ms = agent->desk->urgent.since_ms;
+    bool is_outdated =
+        can_read_own_node(agent) && (feed_own(agent->feed)->seen_ms < since_ms ||
+                                     feed_head(agent->feed).n > view_head(agent_view(agent)).n);
+    if (is_outdated && zclock_mono() - since_ms < BLOCKS_WAIT_MS)
+        wake_set(agent->desk->urgent.wake, BLOCKS_AGAIN_MS);
+    else
+        carry_out_urgent_request(agent);
+}
+
+/* Passes commands on in their order. One that skips its turn is refused if the chain needs the
+ * node, and an idle agent's view can be seconds old, so the latest blocks are read for it first. */
+static void take_command(struct agent *agent, struct control_client *client,
+                         const struct agent_request *request)
+{
+    bool skips_turn =
+        agent_request_skips_turn(request) || (request->question == ASK_ROLLBACK && request->now);
+    carry_out_urgent_request(agent);
+    if (!skips_turn || !can_read_own_node(agent)) {
+        agent_operator(agent, client, request);
+        return;
+    }
+    agent->desk->urgent.client = client;
+    agent->desk->urgent.request = *request;
+    agent->desk->urgent.since_ms = zclock_mono();
+    wake_set(agent->desk->urgent.wake, BLOCKS_AGAIN_MS);
+    feed_look(agent->feed);
+}
+
+/* --- all requests --- */
+
 /* NULL: the client waits, or the operator's command answers it. */
 static json_t *answer(struct agent *agent, struct control_client *client,
                       const struct agent_request *request)
@@ -43,7 +101,7 @@ static json_t *answer(struct agent *agent, struct control_client *client,
     case ASK_SIGNING_STATE:
         return agent_choose_signing_state(agent, request->choice);
     default:
-        agent_operator(agent, client, request);
+        take_command(agent, client, request);
         return NULL;
     }
 }
@@ -73,6 +131,8 @@ static void on_gone(void *owner, struct control_client *client)
         desk->checking = NULL;
     if (desk->next_client == client)
         desk->next_client = NULL;
+    if (desk->urgent.client == client)
+        desk->urgent.client = NULL;
 }
 
 bool agent_control_start(struct agent *agent, struct fault *fault)
@@ -86,6 +146,7 @@ bool agent_control_start(struct agent *agent, struct fault *fault)
     assert(agent->desk);
     agent->desk->control = control_create(&config, fault);
     return agent->desk->control != NULL &&
+           wake_open(&agent->desk->urgent.wake, agent->loop, await_latest_blocks, agent, fault) &&
            wake_open(&agent->desk->naming, agent->loop, agent_await_version_name, agent, fault);
 }
 
@@ -98,6 +159,7 @@ void agent_control_stop(struct agent *agent)
     backup_run_stop(&agent->node.held_room.run);
     backup_run_await_stopped();
     wake_destroy(&agent->desk->naming);
+    wake_destroy(&agent->desk->urgent.wake);
     control_destroy(&agent->desk->control);
     free(agent->desk);
     agent->desk = NULL;

@@ -122,6 +122,13 @@ struct agent_desk {
     /* The request that waits for that check to end, since one of the two is a dry run. */
     struct control_client *next_client; /* NULL: none */
     struct agent_request next;
+    /* A request that skips its turn, while the node's latest blocks are being read for it. */
+    struct {
+        struct control_client *client; /* NULL: none */
+        struct agent_request request;
+        int64_t since_ms;
+        struct wake *wake;
+    } urgent;
     struct wake *naming; /* while its binary is asked for its version */
     enum group_telling telling;
     struct backup_run *measuring; /* the room, for a dry run */
