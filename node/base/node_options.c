@@ -201,6 +201,23 @@ static bool is_started_with_home(const char *process, const char *program, const
     return realpath(path, real) && strcmp(real, home) == 0;
 }
 
+bool node_options_find_data(int pid, char *path, size_t size)
+{
+    char number[16], process[32], home[NODE_CONFIG_VALUE_MAX];
+    struct node_open_files files;
+    struct words *args = malloc(sizeof *args);
+    snprintf(number, sizeof number, "%d", pid);
+    snprintf(process, sizeof process, "/proc/%d", pid);
+    bool has_home = args && read_proc_words(number, "cmdline", args) &&
+                    node_options_find_in_command(NULL, args->list, NULL, "home", home);
+    free(args);
+    if (has_home)
+        return (size_t)snprintf(path, size, "%s/%s/%s/data", process, *home == '/' ? "root" : "cwd",
+                                home) < size;
+    return node_options_read_open_files(process, "", &files) &&
+           (size_t)snprintf(path, size, "%s/root%s", process, files.databases) < size;
+}
+
 /* Returns whether a user owns the home or the node's data in it. */
 static bool is_user_of_home(uid_t user, const char *home)
 {

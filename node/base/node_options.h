@@ -11,6 +11,7 @@
 #define STAGGER_NODE_BASE_NODE_OPTIONS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "proto/base/node_config.h"
@@ -52,6 +53,10 @@ struct node_open_files {
  * files only root can see. */
 bool node_options_read_open_files(const char *process, const char *home,
                                   struct node_open_files *files);
+
+/* Writes the folder with the data of this running node, by its --home or else by its open
+ * databases. The path leads through /proc, so it holds for a container too. */
+bool node_options_find_data(int pid, char *path, size_t size);
 
 /* Finds an option of the node with this home, like node_config_value(), but in its flags and variables too. */
 bool node_options_find_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_MAX]);

@@ -9,6 +9,7 @@
 #include "coord/source.h"
 #include "node/guard/key_internal.h"
 #include "node/guard/key_scan.h"
+#include "node/home/holder.h"
 #include "node/home/places.h"
 #include "node/state/pace.h"
 #include "proto/base/encoding.h"
@@ -151,6 +152,23 @@ static void alert_owner(const struct agent *agent)
         wake_set(agent->node.decision, 0);
 }
 
+/* Returns whether the driver's node runs in a different home, whose signing state has come as far
+ * as this signature (invariant `own-is-own`). Any other process could be a second signer. */
+static bool is_signed_in_moved_home(const struct agent *agent, struct key_signature signature)
+{
+    const char *home = place_home(agent->settings);
+    char data[PATH_MAX], path[PATH_MAX];
+    struct signing_state state;
+    if (!home || !agent->runtime ||
+        !holder_find_moved_data(runtime_pid(agent->runtime), home, data))
+        return false;
+    text_fit(path, sizeof path, "%s/" PLACE_STATE, data);
+    bool is_own =
+        signing_state_read(path, &state) && !signing_is_lower(state.point, signature.point);
+    signing_state_clear(&state);
+    return is_own;
+}
+
 /* Keeps the history's verdict. Before the first one the home is read again: the signature might be of its previous key or genesis. */
 static void judge_history(struct agent *agent)
 {
@@ -162,6 +180,12 @@ static void judge_history(struct agent *agent)
         (key_identify(agent) || !key->is_local ||
          (foreign.time.ms < key->genesis.ms && key->genesis.ms <= agent_now().ms)))
         return;
+    if (!guard_signs_elsewhere(agent) && !key->history.is_file_unused &&
+        is_signed_in_moved_home(agent, foreign)) {
+        key_settle(&key->history, foreign.time);
+        key->history.is_file_unused = true;
+        return;
+    }
     if (open_evidence(agent))
         agent_say(agent, LEVEL_UNUSUAL,
                   "a different host signs with this validator's key: block %" PRIu64

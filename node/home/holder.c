@@ -9,11 +9,13 @@
 
 #include "node/base/disk.h"
 #include "node/base/launch.h"
+#include "node/base/node_options.h"
 #include "proto/base/process.h"
 #include "proto/base/shown.h"
 
 #define COMMAND_MAX 4096
 #define PROC_PATH_MAX 40
+#define GENERATIONS_MAX 4 /* as in: init of a container, script, cosmovisor, node */
 
 /* Reads a file of a process, with a blank for each NUL. The text is "" if it has exited. */
 static void read_process_file(int pid, const char *name, char line[COMMAND_MAX])
@@ -76,4 +78,31 @@ int holder_find_by_command(const char *home)
             return pid;
     }
     return 0;
+}
+
+static bool descends_from(long pid, long ancestor)
+{
+    struct process_stat about;
+    char path[PROC_PATH_MAX];
+    for (int i = 1; i < GENERATIONS_MAX && pid != ancestor; i++) {
+        snprintf(path, sizeof path, "/proc/%ld/stat", pid);
+        if (!process_stat(path, &about))
+            return false;
+        pid = about.parent;
+    }
+    return pid == ancestor;
+}
+
+bool holder_find_moved_data(int pid, const char *home, char data[PATH_MAX])
+{
+    char usual[PATH_MAX];
+    text_fit(usual, sizeof usual, "%s/data", home);
+    DIR *LISTED processes = pid > 0 ? opendir("/proc") : NULL;
+    for (const char *name; (name = disk_next(processes)) != NULL;) {
+        int other = (int)strtol(name, NULL, 10);
+        if (other > 0 && descends_from(other, pid) &&
+            node_options_find_data(other, data, PATH_MAX) && !disk_same(data, usual))
+            return true;
+    }
+    return false;
 }

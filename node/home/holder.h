@@ -2,6 +2,7 @@
 #ifndef STAGGER_NODE_HOME_HOLDER_H
 #define STAGGER_NODE_HOME_HOLDER_H
 
+#include <limits.h>
 #include <stdbool.h>
 
 #define HOLDER_UNIT_MAX 256
@@ -20,5 +21,9 @@ struct holder holder_describe(int pid);
 /* Returns the pid of a node whose command line has this home, or 0. It reads all of /proc, so it is
  * for a node whose locks cannot be seen. */
 int holder_find_by_command(const char *home);
+
+/* Writes the folder with the data of the node that is process `pid` or descends from it, as under
+ * cosmovisor or a script. Returns false if none is seen, or those are the data of `home`. */
+bool holder_find_moved_data(int pid, const char *home, char data[PATH_MAX]);
 
 #endif

@@ -7,7 +7,7 @@ import socket
 import time
 import unittest
 
-from tests.runbook.world import World
+from tests.runbook.world import SwitchableProxy, World
 from tests.support.agent_case import Proxy
 from tests.support.net import STAGGER, need_stagger
 from tests.support.rpc_server import RpcError
@@ -167,6 +167,7 @@ class Boot(Case):
         self.spare.stop()
         status, said = self.agent.command("unpause", "--wait")
         self.assertNotIn("stopping the node", said)
+        self.assertIn("Ctrl-C keeps the node down", said)
         self.assertEqual(status, 0, said)
         self.await_signing()
 
@@ -569,6 +570,22 @@ class Copies(Case):
 
 class MovedHome(unittest.TestCase):
     """The node is restarted on a copy of its home, so its signing state stands still, and its next start would wait for `unpause`."""
+
+    def test_a_node_that_does_not_answer_is_not_killed(self):
+        world = self.enterContext(World("cosmos"))
+        net = world.devnet()
+        proxy, home, moved = SwitchableProxy(net.urls[0]), net.home_of(0), net.home / "moved"
+        agent = world.ready(0, world.in_its_hands(chain__node=proxy.url))
+        program = world.program_of(0)
+        net.next_blocks(10, 1)
+        moves = f'[ "$1" != start ] || {{ cp -a {home} {moved}; set -- start --home {moved}; }}'
+        program.write_text(program.read_text().replace("\n", f"\n{moves}\n", 1))
+        proxy.leads_to("")
+        world.signal(0, signal.SIGKILL)
+        net.next_blocks(60, 1)
+        self.assertTrue(world.signs(world.head() - 10), agent.tail())
+        self.assertNotIn("has a signature that this node has not made", agent.log())
+        self.assertIn("its signing state stood still", str(agent.status()["concerns"]))
 
     def test_a_queued_turn_leaves_the_node_running(self):
         world = self.enterContext(World("kira"))
