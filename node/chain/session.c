@@ -107,17 +107,34 @@ static struct session *open_on(const char *command, const struct settings *setti
     return session;
 }
 
-/* agent.json, which node/state/self.c writes, says what the settings called the chain when it changed its id. */
+/* Returns agent.json, which node/state/self.c writes, or NULL. */
+static json_t *read_agent_file(const struct settings *settings)
+{
+    char path[AGENT_PATH_MAX], error[INPUT_ERROR_MAX];
+    if (!settings_find_agent_dir(settings))
+        return NULL;
+    snprintf(path, sizeof path, "%s/agent.json", settings_text(settings, SETTING_AGENT_DIR));
+    RIGHTS_OF_AGENT(settings_text(settings, SETTING_AGENT_DIR));
+    return json_file_read(path, AGENT_FILE_MAX, error);
+}
+
+void session_recall_kind(struct settings *learnt, const struct settings *of_agent)
+{
+    json_auto_t *agent = read_agent_file(of_agent);
+    const char *kind = json_string_value(json_object_get(agent, "kind"));
+    struct fault unused;
+    if (kind && settings_is_default(learnt, SETTING_CHAIN_KIND))
+        (void)!settings_read_flag(learnt, SETTING_CHAIN_KIND, kind, &unused);
+}
+
+/* agent.json says what the settings called the chain when it changed its id. */
 const char *session_chain_id(const struct settings *settings, char id[CHAIN_ID_MAX])
 {
     const char *given = settings_text(settings, SETTING_CHAIN_ID), *now = NULL;
-    char path[AGENT_PATH_MAX], error[INPUT_ERROR_MAX];
     if (!given || settings_source(settings, SETTING_CHAIN_ID) == SETTING_FROM_FLAG ||
         !settings_find_agent_dir(settings))
         return given;
-    snprintf(path, sizeof path, "%s/agent.json", settings_text(settings, SETTING_AGENT_DIR));
-    RIGHTS_OF_AGENT(settings_text(settings, SETTING_AGENT_DIR));
-    json_t *agent = json_file_read(path, AGENT_FILE_MAX, error);
+    json_t *agent = read_agent_file(settings);
     const char *before = json_string_value(json_object_get(agent, "before"));
     const char *configured = json_string_value(json_object_get(agent, "configured"));
     if ((before && strcmp(given, before) == 0) || (configured && strcmp(given, configured) == 0))

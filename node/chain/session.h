@@ -35,6 +35,9 @@ void session_close(struct session **session);
 void session_learn_kind(struct settings *settings);
 void session_learn_kind_in(zloop_t *loop, struct settings *settings); /* loop: as above */
 
+/* Sets chain.kind in `learnt`, unless it has one, to what that agent has stored. */
+void session_recall_kind(struct settings *learnt, const struct settings *of_agent);
+
 /* The id that the chain of these settings has by now, NULL: they name none. What a file calls net-1 is net-2 when the agent has come
  * there by an upgrade. */
 const char *session_chain_id(const struct settings *settings, char id[CHAIN_ID_MAX]);

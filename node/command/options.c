@@ -314,10 +314,11 @@ static void print_setting(FILE *out, const struct setting_row *row)
         as_flag.max = 0;
         as_flag.argument = "FILE";
     }
+    /* The default of this one depends on the driver, as its help says. */
+    const char *fallback = row == setting_row(SETTING_UPGRADE_AT_HEIGHT) ? NULL : row->fallback;
     setting_expected(&as_flag, expected);
     snprintf(help, sizeof help, "%s: %s%s%s [%s.%s]", row->help, expected,
-             row->fallback ? ", default " : "", row->fallback ? row->fallback : "", row->section,
-             row->key);
+             fallback ? ", default " : "", fallback ? fallback : "", row->section, row->key);
     option_help(out, row->flag, as_flag.argument, help);
 }
 

@@ -262,6 +262,7 @@ static void learn_chain_kind(struct settings *settings)
         return;
     zsys_handler_set(NULL); /* signals are ours */
     session_learn_kind(learnt);
+    session_recall_kind(learnt, settings); /* after a boot, no node might answer */
     if (!settings_watches_only(learnt) || !settings_name_account(settings))
         (void)!settings_copy(settings, learnt, SETTING_CHAIN_KIND, &unused);
     settings_destroy(&learnt);

@@ -91,6 +91,14 @@ static void value_write(const struct setting_row *row, const struct setting_valu
     fprintf(out, "%*s%c; %.*s\n", pad, "", fits ? ' ' : '\n', LINE_READ_MAX - 2, value->where);
 }
 
+/* Returns whether this is upgrade.at_height, and the driver overrules the table's default. */
+static bool is_on_by_driver(const struct settings *settings, enum setting setting)
+{
+    const char *const *drivers = setting_row(SETTING_RUNTIME_DRIVER)->choices;
+    return setting == SETTING_UPGRADE_AT_HEIGHT && settings_is_default(settings, setting) &&
+           strcmp(drivers[settings_choice(settings, SETTING_RUNTIME_DRIVER)], "process") == 0;
+}
+
 void settings_print(const struct settings *settings, FILE *out)
 {
     const char *section = "";
@@ -99,7 +107,9 @@ void settings_print(const struct settings *settings, FILE *out)
         if (strcmp(row->section, section) != 0)
             fprintf(out, "%s[%s]\n", *section ? "\n" : "", row->section);
         section = row->section;
-        if (settings->values[i].given)
+        if (is_on_by_driver(settings, i))
+            fprintf(out, "%-*s ; default with this driver\n", VALUE_COLUMN, "at_height = yes");
+        else if (settings->values[i].given)
             value_write(row, &settings->values[i], out);
         else
             fprintf(out, "; %s: not set\n", row->key);

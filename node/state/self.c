@@ -98,6 +98,8 @@ bool agent_file_write(struct agent *agent, struct fault *fault)
         "account", json_hex(self->account, ACCOUNT_ADDRESS_SIZE), "validator",
         json_hex(self->validator, ADDRESS_SIZE), "before", *self->before ? self->before : NULL,
         "configured", *self->configured ? self->configured : NULL);
+    if (!settings_is_default(agent->settings, SETTING_CHAIN_KIND))
+        json_set(value, "kind", json_text(settings_chain(agent->settings)->name));
     if (self->is_follower)
         json_set(value, "follower", json_true());
     if (self->has_seen_namesake)

@@ -60,6 +60,11 @@ class Values(RunCase):
     def test_defaults(self):
         self.good()
 
+    def test_the_default_that_depends_on_the_driver_is_printed_as_it_is(self):
+        for driver, value in (("none", "no"), ("process", "yes")):
+            self.configure(f"[runtime]\ndriver = {driver}\n")
+            self.assertRegex(self.check("--print-config").out, f"at_height = {value} +; default")
+
     def test_nothing_is_made(self):
         self.good("[agent]\ndir = a/b/c\n")
         self.assertEqual(sorted(os.listdir(".")), ["agent.conf", "key"])
