@@ -23,12 +23,10 @@
 
 /* --- the checks --- */
 
-static void check_host(struct agent *agent, bool is_full)
+static struct finding check_home(const struct agent *agent, bool is_full)
 {
     const struct settings *settings = agent->settings;
-    struct start_findings *findings = &agent->node.findings;
     struct finding worst = {.result = RESULT_NONE};
-    struct fault fault;
     bool needs_key = !agent_is_follower(agent) &&
                      !settings_bool(settings, SETTING_RUNTIME_SIGNS_ON) &&
                      (runtime_driver(settings)->is_parent || agent->guard.key.is_local);
@@ -39,6 +37,15 @@ static void check_host(struct agent *agent, bool is_full)
                             .is_quick = !is_full,
                             .is_by_agent = true,
                             .has_signing_copy = agent->guard.signing.copy.content != NULL});
+    return worst;
+}
+
+static void check_host(struct agent *agent, bool is_full)
+{
+    const struct settings *settings = agent->settings;
+    struct start_findings *findings = &agent->node.findings;
+    const struct finding worst = check_home(agent, is_full);
+    struct fault fault;
     findings->can_be_repaired = check_has_repairing_script(settings);
     text_fit(findings->of_host, sizeof findings->of_host, "%s",
              worst.result == RESULT_FAILED ? worst.text : "");
@@ -148,6 +155,14 @@ const char *precheck_get_finding(const struct agent *agent, const struct agent_r
     return is_request_checked(agent, request)
                ? choose_finding(&agent->node.findings, does_request_keep_binary(agent, request))
                : "";
+}
+
+json_t *precheck_find_doubt(const struct agent *agent, const struct agent_request *request)
+{
+    if (!is_request_checked(agent, request))
+        return NULL;
+    const struct finding worst = check_home(agent, false);
+    return worst.result == RESULT_WARNING ? json_text(worst.text) : NULL;
 }
 
 json_t *precheck_judge_request(struct agent *agent, const struct agent_request *request)

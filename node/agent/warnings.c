@@ -67,6 +67,9 @@ json_t *warnings_list_for_request(const struct agent *agent, const struct agent_
                                                      ? ", unless your hook or script repairs this"
                                                      : "",
                                                  finding));
+    json_t *doubt = precheck_find_doubt(agent, request);
+    if (doubt)
+        json_array_append_new(list, doubt);
     if (request->question == ASK_REBOOT && *request->target && !request->restore &&
         !request->takes_way_back) {
         warn_of_pending_upgrade(agent, request->target, list);

@@ -24,8 +24,9 @@
 #include "node/base/rights.h"
 #include "proto/base/encoding.h"
 
-#define NOTE_MAX (2 * KEY_MAX + 40)
+#define NOTE_MAX (2 * KEY_MAX + 60)
 #define FINGERPRINT "fingerprint "
+#define BY_CHECKSUM " by checksum"
 #define FROM_OPERATOR "by the operator"
 #define KEY_MAX 700
 #define LOCK_MS 2000           /* for another command's rename */
@@ -183,7 +184,7 @@ bool fetch_is_from_plan(const struct cosmovisor *tree, const char *name)
 
 /* Writes bin/.plan in the draft: the checksum or address by which the plan specifies the binary, or
  * that the operator supplied it. A second line has what it was in the end, `listed`. The last one
- * has the binary's fingerprint. */
+ * has the binary's fingerprint, and says whether a checksum was given for it. */
 static bool write_plan_note(const struct fetch_draft *draft, const char *listed,
                             struct fault *fault)
 {
@@ -195,8 +196,8 @@ static bool write_plan_note(const struct fetch_draft *draft, const char *listed,
         snprintf(text, sizeof text, "%s\n%s\n", hash_key_if_secret(key), listed);
     snprintf(binary, sizeof binary, "%.3000s/" DRAFT_VERSION "/bin/%s", draft->path,
              draft->fetch->tree->name);
-    snprintf(text + strlen(text), sizeof text - strlen(text), FINGERPRINT "%016" PRIx64 "\n",
-             fingerprint_read_file(binary));
+    snprintf(text + strlen(text), sizeof text - strlen(text), FINGERPRINT "%016" PRIx64 "%s\n",
+             fingerprint_read_file(binary), *draft->fetch->source.checksum ? BY_CHECKSUM : "");
     return install_write_note(draft->fd, INSTALL_NOTE, text, fault);
 }
 
@@ -206,6 +207,7 @@ struct noted_binary {
     char note[COSMOVISOR_PATH_MAX];
     off_t digits_at;            /* in that file */
     uint64_t prepared, present; /* fingerprints; 0: not known */
+    bool had_checksum;
 };
 
 static struct noted_binary read_noted_binary(const struct fetch *fetch)
@@ -218,6 +220,7 @@ static struct noted_binary read_noted_binary(const struct fetch *fetch)
     if (line && cosmovisor_binary(fetch->tree, fetch->name, binary, NULL)) {
         noted.digits_at = line + strlen("\n" FINGERPRINT) - text;
         noted.prepared = strtoull(text + noted.digits_at, NULL, 16);
+        noted.had_checksum = strstr(line, BY_CHECKSUM) != NULL;
         noted.present = fingerprint_read_file(binary);
     }
     return noted;
@@ -240,7 +243,8 @@ enum fetch_change fetch_find_change(const struct fetch *fetch)
     const struct noted_binary noted = read_noted_binary(fetch);
     if (noted.prepared == 0 || noted.prepared == noted.present)
         return FETCH_AS_PREPARED;
-    return has_checksum(&fetch->source) ? FETCH_REPLACED_DESPITE_CHECKSUM : FETCH_REPLACED;
+    return noted.had_checksum || has_checksum(&fetch->source) ? FETCH_REPLACED_DESPITE_CHECKSUM
+                                                              : FETCH_REPLACED;
 }
 
 /* The note keeps its time, by which is_newer_than_note() knows the operator's own build. */
