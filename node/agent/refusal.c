@@ -133,7 +133,7 @@ static json_t *find_general_refusal(const struct agent *agent, const struct agen
     if (agent_rescues_node(agent, request) ||
         (agent_needs_no_chain(agent, request) && target_is_awaited(agent)))
         return NULL;
-    json_t *halted = begins ? upgrade_refusal(agent, "turn") : NULL;
+    json_t *halted = begins ? upgrade_refusal(agent, *request->target ? "patch" : "turn") : NULL;
     if (!halted && begins && agent_is_follower(agent))
         return refuse_if_follower_signs(agent, request);
     return halted ? halted : refuse_if_never_permitted(agent, request);

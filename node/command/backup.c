@@ -333,9 +333,11 @@ static bool restore_copy(const struct settings *settings, const struct backup *b
     if (!backup_name_check(request->name, NULL) || !backup_find(backup, request->name, path, NULL))
         *path = '\0';
     RIGHTS_OF(choose_copy_reader(path));
-    return (request->is_forced || check_databases(backup, request->name, fault)) &&
-           restore_judge_risks(settings, backup, path, request, fault) &&
-           restore_run(backup, request, result, fault);
+    bool is_restored = (request->is_forced || check_databases(backup, request->name, fault)) &&
+                       restore_judge_risks(settings, backup, path, request, fault) &&
+                       restore_run(backup, request, result, fault);
+    restore_withdraw_repetition(settings, backup);
+    return is_restored;
 }
 
 static int restore(struct command_call *call)

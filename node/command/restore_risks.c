@@ -1,12 +1,12 @@
 #include "node/command/restore_risks.h"
 
-#include <ctype.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "node/backup/facts.h"
+#include "node/backup/swap.h"
 #include "node/base/disk.h"
 #include "node/base/json_value.h"
 #include "node/base/lock.h"
@@ -15,7 +15,10 @@
 #include "node/command/check_finding.h"
 #include "node/command/commands.h"
 #include "node/home/databases.h"
+#include "node/runtime/runtime.h"
+#include "node/upgrade/agreed_record.h"
 #include "node/upgrade/history.h"
+#include "node/upgrade/versions.h"
 #include "proto/base/shown.h"
 
 #define SIDECAR_DEPTH 3 /* as in data/oracle/prices.db/LOCK */
@@ -77,6 +80,39 @@ static bool is_backup_of_halt(const struct backup *backup, const char *path,
            strcmp(mark.label, replaced) == 0 && !cosmovisor_is_current(&backup->tree, replaced);
 }
 
+/* Returns whether the agent can take the backup's version through the only upgrade since once
+ * more. It has to arm the node before any start, so it must run the node itself. */
+static bool can_repeat_upgrade(const struct settings *settings, const struct backup *backup,
+                               const char *path, const struct later_upgrades *later)
+{
+    uint64_t height = backup_facts_read(path).height;
+    struct agreed_record pending;
+    struct fault unused;
+    RIGHTS_OF_AGENT(settings_find_agent_dir(settings));
+    return later->count == 1 && !backup->plain && runtime_driver(settings)->is_parent &&
+           versions_are_switched(settings, NULL) && height > 0 &&
+           height + 1 < (uint64_t)in_number(later->announced, "height") &&
+           agreed_record_load(settings_find_agent_dir(settings), &pending, &unused) &&
+           pending.stage == AGREED_NONE;
+}
+
+/* Leaves the agent a note to repeat the upgrade if it starts the backup's version. The note comes
+ * before the restore, after which the agent can start the node at any moment. */
+static bool order_repetition(const struct settings *settings, const char *path,
+                             const json_t *upgrade)
+{
+    struct mark mark;
+    struct fault unused;
+    if (!marked_read(AT_FDCWD, path, &mark) || !*mark.label ||
+        !history_note_restored(settings_find_agent_dir(settings), upgrade, mark.label, &unused))
+        return false;
+    print_line(stdout,
+               "with this backup the node halts at height %" PRId64 " again, and the agent "
+               "repeats upgrade %.60s there",
+               in_number(upgrade, "height"), in_text(upgrade, "name"));
+    return true;
+}
+
 static void warn_of_announced_height(const char *name, const json_t *upgrade)
 {
     print_line(stderr,
@@ -125,16 +161,6 @@ static bool warn_of_sidecar(const char *folder, const struct lock_summary *locks
     return false;
 }
 
-static bool ask_whether_to_continue(struct fault *fault)
-{
-    struct secret SECRET_WIPED typed = SECRET_NONE;
-    if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO))
-        return true;
-    return (prompt_line("Continue? [y/N] ", true, &typed, fault) &&
-            tolower((unsigned char)*typed.bytes) == 'y') ||
-           fault_set(fault, "nothing was changed; --force skips this question");
-}
-
 bool restore_judge_risks(const struct settings *settings, const struct backup *backup,
                          const char *path, struct restore_request *request, struct fault *fault)
 {
@@ -153,11 +179,25 @@ bool restore_judge_risks(const struct settings *settings, const struct backup *b
     lock_read_summary(&locks);
     bool has_warned = warn_of_sidecar(backup->data, &locks, SIDECAR_DEPTH);
     has_warned |= warn_if_chain_has_halted(settings);
-    if (later.announced && !request->is_forced && is_backup_of_halt(backup, path, &later)) {
+    bool is_guided = later.announced && !request->is_forced;
+    if (is_guided && is_backup_of_halt(backup, path, &later)) {
         request->version = "";
-    } else if (later.announced) {
+    } else if (later.announced &&
+               !(is_guided && can_repeat_upgrade(settings, backup, path, &later) &&
+                 order_repetition(settings, path, later.announced))) {
         warn_of_announced_height(request->name, later.announced);
         has_warned = true;
     }
-    return !has_warned || request->is_forced || ask_whether_to_continue(fault);
+    return !has_warned || request->is_forced || prompt_ask_to_continue() ||
+           fault_set(fault, "nothing was changed; --force skips this question");
+}
+
+void restore_withdraw_repetition(const struct settings *settings, const struct backup *backup)
+{
+    json_auto_t *history = read_agents_history(settings);
+    const json_t *upgrade = history_find_restored(history);
+    struct fault unused;
+    if (upgrade && !swap_has_record(backup->tree.home) &&
+        !cosmovisor_is_current(&backup->tree, in_text(upgrade, "restored")))
+        (void)!history_note_restored(settings_find_agent_dir(settings), upgrade, NULL, &unused);
 }

@@ -1,8 +1,11 @@
 /* Finds the concerns about an upgrade at an agreed height: the node cannot be armed or disarmed,
  * no turn comes in time for that, or it has run past the height. */
+#include "node/status/concern_agreed.h"
+
 #include <inttypes.h>
 #include <string.h>
 
+#include "node/guard/guard.h"
 #include "node/state/pace.h"
 #include "node/status/concern.h"
 #include "node/status/status.h"
@@ -40,30 +43,55 @@ static void report_arming_trouble(const struct agreed_summary *summary, struct c
             : "");
 }
 
+/* Only the operator knows when a snapshot is loaded, so the step after that has no remedy. */
+struct advice advise_after_missed_height(const struct agent *agent)
+{
+    const struct agreed_summary summary = agreed_summarize(agent);
+    const char *name = summary.record->plan.name, *failure = agent->node.failure;
+    bool is_hash_wrong = agent->guard.cause.line.kind == FAILURE_WRONG_HASH ||
+                         strstr(failure, "AppHash") || strstr(failure, "app hash");
+    struct advice advice = {.text = ""};
+    char word[SHELL_TEXT_MAX];
+    if (summary.record->stage != AGREED_MISSED)
+        return advice;
+    if (agent_is_in_maintenance(agent)) {
+        text_fit(advice.text, sizeof advice.text,
+                 "if its data are spoiled, load a snapshot from after the upgrade, and no backup; "
+                 "end the maintenance with `stagger reboot --to %s --end-maintenance`",
+                 summary.can_name_it ? shell_quote_word(name, word) : "VERSION");
+        return advice;
+    }
+    if (is_hash_wrong && (guard_has_open_failure(agent) || summary.is_installed_late))
+        return remedy_advise(SHELL_LINE("stagger", "pause", "--stop", "--reason", "snapshot"),
+                             " stops it for a snapshot, as the new version has rejected its data");
+    if (summary.is_installed_late)
+        return advice;
+    if (summary.can_name_it)
+        return remedy_advise(SHELL_LINE("stagger", "reboot", "--to", name),
+                             " installs the new version; if the network has not upgraded, run "
+                             "`stagger upgrade cancel`");
+    return remedy_advise(
+        SHELL_LINE("stagger", "upgrade", "cancel"),
+        " drops the plan; then install the new version with `stagger reboot --to`, "
+        "and if its app hash differs, load a snapshot from after the upgrade");
+}
+
 static void report_missed_height(const struct agent *agent, const struct agreed_summary *summary,
                                  struct concerns *all)
 {
     const struct height_plan *plan = &summary->record->plan;
-    char name[SHELL_TEXT_MAX];
-    const struct advice install =
-        summary->can_name_it
-            ? remedy_advise(SHELL_LINE("stagger", "reboot", "--to", plan->name),
-                            " installs the new one; if the network has not upgraded, run `stagger "
-                            "upgrade cancel`")
-            : remedy_advise(SHELL_LINE("stagger", "upgrade", "cancel"),
-                            " drops the plan; then install the new one with `stagger reboot --to`");
+    const struct advice next = advise_after_missed_height(agent);
     char about[MESSAGE_ABOUT_MAX];
-    concern_set_remedy(agent,
-                       concern_add(all, MESSAGE_UNREADY, MESSAGE_CRITICAL,
-                                   name_case(summary->record, true, about), 0,
-                                   "its node did not halt at height %" PRIu64 " for upgrade %.60s, "
-                                   "and still runs the old version: %s; if its app hash differs "
-                                   "then, restore no backup: load a snapshot from after that "
-                                   "height in a maintenance, and end that with `stagger reboot "
-                                   "--to %s --end-maintenance`",
-                                   plan->height, plan->name, install.text,
-                                   shell_quote_word(plan->name, name)),
-                       install.remedy);
+    if (!*next.text)
+        return;
+    concern_set_remedy(
+        agent,
+        concern_add(all, MESSAGE_UNREADY, MESSAGE_CRITICAL, name_case(summary->record, true, about),
+                    0, "its node did not halt at height %" PRIu64 " for upgrade %.60s%s: %s",
+                    plan->height, plan->name,
+                    summary->is_installed_late ? "" : ", and still runs the old version",
+                    next.text),
+        next.remedy);
 }
 
 /* --- the turn --- */
@@ -142,6 +170,8 @@ static bool is_doubt_urgent(const struct agent *agent, const struct agreed_recor
 static struct advice advise_restart_by_force(const struct agent *agent)
 {
     bool stops_node = settings_watches_only(agent->settings) || agent_is_follower(agent);
+    if (agent->node.findings.holds_turn)
+        return (struct advice){.text = "its turn comes after that repair"};
     if (agent_is_in_maintenance(agent))
         return stops_node ? remedy_advise(SHELL_LINE("stagger", "unpause"),
                                           " ends that, so that a turn can come")

@@ -11,6 +11,7 @@
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/status/concern.h"
+#include "node/status/concern_agreed.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
 #include "proto/base/encoding.h"
@@ -288,7 +289,9 @@ static struct advice advise_on_full_disk(const struct agent *agent)
  * restore its data. */
 static struct advice advise_on_failure(const struct agent *agent, enum failure_kind kind)
 {
-    const struct advice undo = advise_undo(agent);
+    const struct advice undo = advise_undo(agent), late = advise_after_missed_height(agent);
+    if (kind == FAILURE_WRONG_HASH && *late.text)
+        return late;
     if (kind == FAILURE_DISK_FULL)
         return advise_on_full_disk(agent);
     if (*undo.text)

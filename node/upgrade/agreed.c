@@ -5,10 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/base/json_value.h"
 #include "node/guard/guard.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/upgrade/agreed_internal.h"
+#include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/versions.h"
 #include "node/state/pace.h"
@@ -29,7 +31,10 @@ static const char *find_reason_to_drop(const struct agent *agent,
 {
     const struct query_plan *voted = plan_find_scheduled(agent, METHOD_AT_HEIGHT);
     bool is_open = record->stage == AGREED_PLANNED || record->stage == AGREED_MISSED;
-    if (is_open && versions_is_current(agent, &record->plan))
+    /* After a missed height, only the turn's signature shows that the data fit the version. */
+    bool can_fail = record->stage == AGREED_MISSED && guard_has_previous_version(agent) &&
+                    (!agent->turn.started || !coord_between_turns(agent->core.memory.state));
+    if (is_open && !can_fail && versions_is_current(agent, &record->plan))
         return "its version has been installed in a different way";
     if (record->stage == AGREED_PLANNED && voted && (uint64_t)voted->height == record->plan.height)
         return "the chain has scheduled a plan for that height, which halts the node by itself";
@@ -270,6 +275,16 @@ static bool has_trial_succeeded(struct agent *agent)
     return !at_height_is_switching(agent) && life->stage != LIFE_FINAL;
 }
 
+/* Ends the note of a restore, so that no later start repeats its upgrade. */
+static void forget_restore(const struct agent *agent)
+{
+    json_auto_t *history = history_read(agent_dir(agent), NULL);
+    const json_t *upgrade = history_find_restored(history);
+    struct fault unused;
+    if (upgrade)
+        (void)!history_note_restored(agent_dir(agent), upgrade, NULL, &unused);
+}
+
 /* Removes the record once the node runs as it would have without the plan. */
 static void finish_if_over(struct agent *agent)
 {
@@ -282,6 +297,7 @@ static void finish_if_over(struct agent *agent)
     if ((!has_succeeded && !is_disarmed) || !is_clean || *record->policy)
         return;
     agreed_update_history(agent, has_succeeded);
+    forget_restore(agent);
     if (agreed_is_unit_unattended(agent))
         agent_say(agent, LEVEL_UNUSUAL,
                   "upgrade %.60s is over, and nothing restarts the node after a panic: undo "
@@ -323,10 +339,31 @@ void agreed_poll(struct agent *agent, bool ours)
 
 /* --- starts of the node --- */
 
+/* Plans a past upgrade again if `stagger backup restore` has brought back the installed version
+ * with data from before its height. */
+static void repeat_after_restore(struct agent *agent)
+{
+    json_auto_t *history = history_read(agent_dir(agent), NULL);
+    const json_t *upgrade = history_find_restored(history);
+    struct agreed_record next = {.stage = AGREED_PLANNED,
+                                 .plan.height = (uint64_t)in_number(upgrade, "height"),
+                                 .is_repeated = true};
+    struct cosmovisor tree;
+    if (!upgrade || !cosmovisor_find(&tree, agent->settings, NULL) ||
+        !cosmovisor_is_current(&tree, in_text(upgrade, "restored")))
+        return;
+    snprintf(next.plan.name, sizeof next.plan.name, "%s", in_text(upgrade, "name"));
+    agreed_node_forget(agent);
+    keeper_look(agent->upgrade->agreed->keeper);
+    (void)agreed_commit(agent, &next);
+}
+
 void agreed_add_start_facts(struct agent *agent, struct start_facts *facts)
 {
     struct agreed *agreed = agent->upgrade->agreed;
     struct fault ignored;
+    if (agreed->record.stage == AGREED_NONE)
+        repeat_after_restore(agent);
     if (agreed->record.stage == AGREED_NONE)
         return;
     agreed->is_starting = true;
@@ -407,6 +444,8 @@ void agreed_open(struct agent *agent)
         agreed->damage = fault;
     else if (agreed->record.stage != AGREED_NONE)
         agreed_update_history(agent, false); /* a command might have changed it without an agent */
+    if (agreed->record.is_repeated)
+        agreed_node_forget(agent); /* the node's output still has its first halt */
     publish_heights(agent);
 }
 

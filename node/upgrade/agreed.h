@@ -66,6 +66,7 @@ struct agreed_summary {
     uint64_t restart_by; /* the node has to be restarted before this height; 0: it need not */
     uint64_t head;       /* of the chain, as far as it is known */
     bool can_name_it;    /* `stagger reboot --to NAME` would install the plan's version */
+    bool is_installed_late; /* the height was missed, and the plan's version is installed now */
 };
 
 struct agreed_summary agreed_summarize(const struct agent *agent);

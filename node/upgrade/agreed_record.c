@@ -36,14 +36,16 @@ static unsigned read_word(const json_t *object, const char *key, const char *con
 static json_t *encode_record(const struct agreed_record *record)
 {
     return json_pack(
-        "{s:i, s:o, s:o, s:s, s:b, s:s, s:o, s:o, s:s, s:b, s:i, s:b, s:b, s:b, s:b, s:b, s:o}",
+        "{s:i, s:o, s:o, s:s, s:b, s:s, s:o, s:o, s:s, s:b, s:i, s:b, s:b, s:b, s:b, s:b, s:o,"
+        " s:b}",
         "version", VERSION, "name", json_text(record->plan.name), "height",
         json_number(record->plan.height), "stage", stages[record->stage], "stays_down",
         record->stays_down, "sdk", sdks[record->sdk], "written", json_number(record->written),
         "loaded", json_number(record->loaded), "proof", proofs[record->proof], "is_stale",
         record->is_stale, "pid", record->pid, "has_restarted", record->has_restarted,
         "is_overruled", record->is_overruled, "is_stuck", record->is_stuck, "has_asked",
-        record->has_asked, "has_exited", record->has_exited, "policy", json_text(record->policy));
+        record->has_asked, "has_exited", record->has_exited, "policy", json_text(record->policy),
+        "is_repeated", record->is_repeated);
 }
 
 static struct agreed_record decode_record(const json_t *object)
@@ -51,6 +53,7 @@ static struct agreed_record decode_record(const json_t *object)
     struct agreed_record record = {.stage = read_word(object, "stage", stages),
                                    .plan.height = (uint64_t)in_number(object, "height"),
                                    .stays_down = in_bool(object, "stays_down"),
+                                   .is_repeated = in_bool(object, "is_repeated"),
                                    .sdk = read_word(object, "sdk", sdks),
                                    .written = (uint64_t)in_number(object, "written"),
                                    .loaded = (uint64_t)in_number(object, "loaded"),

@@ -48,6 +48,9 @@ struct agreed_record {
     enum agreed_stage stage;
     struct height_plan plan;
     bool stays_down; /* the operator says that nothing restarts the node when it exits */
+    /* The node has crossed the height before, and a backup has taken it back. Its signing state and
+     * its earlier output then say nothing about its data. */
+    bool is_repeated;
     enum agreed_sdk sdk;
     uint64_t written, loaded;
     enum agreed_proof proof; /* of `loaded` */
@@ -114,6 +117,6 @@ bool agreed_owes_restart(const struct agreed_record *record, int pid);
 bool agreed_is_armed(const struct agreed_record *record);
 
 /* Advances the stage by what the node has done: it has halted, or has run past the height. */
-void agreed_judge_node(struct agreed_record *record, const struct agreed_sight *sight);
+void agreed_judge_node(struct agreed_record *record, const struct agreed_sight *seen);
 
 #endif

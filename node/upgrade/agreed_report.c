@@ -65,9 +65,10 @@ void agreed_report_describe(const struct agent *agent, char *text, size_t size)
                      : "");
     else if (record->stage == AGREED_MISSED)
         snprintf(text, size,
-                 "the node did not halt at the agreed height %" PRIu64
-                 " of upgrade %.60s, and still runs the old version",
-                 height, name);
+                 "the node did not halt at the agreed height %" PRIu64 " of upgrade %.60s, and %s",
+                 height, name,
+                 versions_is_current(agent, &record->plan) ? "its version is on trial now"
+                                                           : "still runs the old version");
     else if (record->stage == AGREED_CANCELLED && record->is_stuck)
         snprintf(text, size, "upgrade %.60s is cancelled, and the halted node is started again",
                  name);
@@ -94,6 +95,8 @@ struct agreed_summary agreed_summarize(const struct agent *agent)
         .refusal = agreed->refusal.text,
         .restart_by = agent->node.agreed.restart_by,
         .head = node_height_estimate_head(agent),
+        .is_installed_late = agreed->record.stage == AGREED_MISSED &&
+                          versions_is_current(agent, &agreed->record.plan),
         .can_name_it = versions_get_kind(agent->settings) == VERSIONS_IN_TREE};
 }
 

@@ -22,6 +22,7 @@ void agreed_set_plan(struct agreed_record *record, const struct height_plan *pla
     if (!keeps_stage) {
         record->is_stuck |= record->stage == AGREED_HALTED;
         record->stage = AGREED_PLANNED;
+        record->is_repeated = false;
     }
     record->plan = *plan;
     record->stays_down |= stays_down;
@@ -155,8 +156,12 @@ static bool has_run_past(const struct agreed_record *record, const struct agreed
            find_last_block(sight) >= height + (record->sdk == SDK_STAYS);
 }
 
-void agreed_judge_node(struct agreed_record *record, const struct agreed_sight *sight)
+void agreed_judge_node(struct agreed_record *record, const struct agreed_sight *seen)
 {
+    struct agreed_sight telling = *seen;
+    const struct agreed_sight *sight = &telling;
+    if (record->is_repeated)
+        telling.signed_to = 0;
     uint64_t wanted = agreed_find_wanted_height(record);
     if (record->stage == AGREED_PLANNED && has_halted_at(record, sight, wanted)) {
         record->stage = AGREED_HALTED;

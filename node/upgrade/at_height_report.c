@@ -99,7 +99,7 @@ bool at_height_lacks_version(const struct agent *agent)
     const struct next_binary *program = &agent->upgrade->program;
     const char *text;
     enum ready_state state = versions_get_readiness(agent, &text);
-    if (at_height_get_failing_name(agent) && is_on_trial(agent))
+    if (at_height->early || (at_height_get_failing_name(agent) && is_on_trial(agent)))
         return true;
     if (versions_are_unseen(agent)) /* only reinit can find that out */
         return strstr(at_height->failure.text, ".reinit: ") != NULL;
@@ -231,6 +231,17 @@ static void describe_halt(const struct agent *agent, const char *readiness, char
                  works ? "" : readiness);
 }
 
+static void describe_early_version(const struct agent *agent, char *text, size_t size)
+{
+    const struct height_plan *plan = &agent->upgrade->at_height.plan;
+    const struct shell_line back = versions_advise(agent, plan->name);
+    char line[SHELL_TEXT_MAX];
+    snprintf(text, size,
+             "the version of upgrade %.60s is installed, and cannot run before height %" PRIu64
+             ": `%s` brings the previous one back",
+             plan->name, plan->height, shell_write_line(&back, line));
+}
+
 bool at_height_describe(const struct agent *agent, char *text, size_t size)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
@@ -242,11 +253,7 @@ bool at_height_describe(const struct agent *agent, char *text, size_t size)
     if (!at_height->manages)
         describe_reminder(agent, text, size);
     else if (at_height->early)
-        snprintf(text, size,
-                 "the node runs the version of upgrade %.60s, which stops before height "
-                 "%" PRIu64 ": make the previous version current again (HOME/cosmovisor/current), "
-                 "and restart the node",
-                 plan->name, plan->height);
+        describe_early_version(agent, text, size);
     else if (at_height_has_failed(at_height))
         describe_failure(agent, text, size);
     else if (at_height_risks_jail(agent))

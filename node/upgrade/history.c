@@ -173,3 +173,19 @@ bool history_put(const char *dir, json_t *entry, struct fault *fault)
     json_decref(entry);
     return good || fault_within(fault, dir);
 }
+
+bool history_note_restored(const char *dir, const json_t *upgrade, const char *version,
+                           struct fault *fault)
+{
+    json_t *entry = json_deep_copy(upgrade);
+    json_set(entry, "restored", json_some(version));
+    return history_put(dir, entry, fault);
+}
+
+const json_t *history_find_restored(const json_t *list)
+{
+    for (size_t i = json_array_size(list); i-- > 0;)
+        if (*in_text(json_array_get(list, i), "restored"))
+            return json_array_get(list, i);
+    return NULL;
+}

@@ -54,4 +54,12 @@ enum history_match history_match_version(const struct query_plan *plan, const ch
  * `entry`. */
 MUST_CHECK bool history_put(const char *dir, json_t *entry, struct fault *fault);
 
+/* Notes in an upgrade's entry that `version` returns with data from before its height, so that the
+ * upgrade has to be repeated. NULL ends that note. */
+MUST_CHECK bool history_note_restored(const char *dir, const json_t *upgrade, const char *version,
+                                      struct fault *fault);
+
+/* Returns the entry of `list` that has such a note, under the key `restored`; or NULL. */
+const json_t *history_find_restored(const json_t *list);
+
 #endif

@@ -169,6 +169,8 @@ static json_t *build_upgrade_json(const struct agent *agent)
                                               at_height_has_halted(agent), text);
     if (state == READY_NOTHING && versions_are_unseen(agent))
         json_set(object, "needs", json_null()); /* as far as the agent can tell */
+    if (agent->upgrade->at_height.early)
+        json_set(object, "needs", json_text(text));
     json_set(object, "risks_jail", json_boolean(at_height_risks_jail(agent)));
     return object;
 }

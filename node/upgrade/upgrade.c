@@ -282,6 +282,8 @@ json_t *upgrade_refusal(const struct agent *agent, const char *word)
     bool go = strcmp(word, "go") == 0, turn = strcmp(word, "turn") == 0;
     if (strcmp(word, "restart") == 0)
         return is_new_version_started(agent) ? NULL : report_refuse_turn(agent);
+    if (strcmp(word, "patch") == 0) /* only a patch undoes a version that has come too early */
+        return agent->upgrade->at_height.early ? NULL : report_refuse_turn(agent);
     if (strcmp(word, "cancel") == 0)
         return agreed_refuse_cancel(agent);
     if (strcmp(word, "repeat-rehearsal") == 0)

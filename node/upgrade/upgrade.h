@@ -51,6 +51,7 @@ void upgrade_on_gossip(struct agent *agent, bool first);
 json_t *upgrade_command(struct agent *agent, const char *word);
 /* Returns the JSON refusal for the command `word` ("go", "retry", "trust" or "give-up"), or NULL if
  * it is allowed. "turn" stands for any command that needs a turn, which only a halt prevents,
+ * "patch" for such a command with a version,
  * and "restart" for a restart without one, which is refused until the new version is in place. */
 json_t *upgrade_refusal(const struct agent *agent, const char *word);
 

@@ -329,11 +329,28 @@ static const json_t *find_quoted_upgrade(const json_t *history, const char *mess
     return NULL;
 }
 
+/* Returns the command that undoes an upgrade's version which was made current before its height.
+ * The version that was seen last is that one itself, once the node has been started with it. */
+static struct shell_line advise_version_before_link(const struct agent *agent)
+{
+    const struct life *life = &agent->owner.life;
+    const char *const known[] = {life->seen.name, life_keeps_previous(life) ? life->version : "",
+                                 life->way_back.previous};
+    for (size_t i = 0; i < sizeof known / sizeof *known; i++)
+        if (*known[i] && !runtime_is_installed(agent->runtime, known[i]))
+            return SHELL_LINE("stagger", "reboot", "--to", known[i]);
+    return SHELL_LINE("stagger", "reboot", "--to", "VERSION");
+}
+
 struct shell_line versions_advise_earlier(const struct agent *agent, const char *failure)
 {
     const char *message = strstr(failure, "BINARY UPDATED BEFORE TRIGGER");
     char path[COSMOVISOR_PATH_MAX];
-    if (!message || !agent->runtime || !runtime_traits(agent->runtime)->starts)
+    if (!agent->runtime || !runtime_traits(agent->runtime)->starts)
+        return (struct shell_line){.count = 0};
+    if (agent->upgrade && agent->upgrade->at_height.early)
+        return advise_version_before_link(agent);
+    if (!message)
         return (struct shell_line){.count = 0};
     const struct next_binary *program = &agent->upgrade->program;
     json_t *history = history_read(agent_dir(agent), NULL);

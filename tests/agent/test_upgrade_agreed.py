@@ -12,7 +12,7 @@ import unittest
 from pathlib import Path
 from typing import Any
 
-from tests.runbook.world import PACE, World
+from tests.runbook.world import PACE, World, find_advised_command
 from tests.support.net import poll
 from tests.support.record import read_record_part
 
@@ -170,6 +170,115 @@ class Crossing(Case):
         poll(lambda: (self.home / "cosmovisor/current").resolve().name == "v1.6", "the voted version is installed", PATIENCE_S, 0.3)
         plan = self.wait_state("armed")
         self.assertEqual((plan["armed_height"], self.read_setting()), (FAR, FAR))
+
+
+class Recovering(Case):
+    """The operator types the commands as status prints them."""
+
+    def obey(self, words: str) -> None:
+        def find_line() -> str:
+            line = find_advised_command(self.agent.status())
+            return line if words in line else ""
+        done = self.world.run(0, self.agent.asked(find_line, words))
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def restore_older_backup(self) -> None:
+        for line in ("pause --stop --reason backup --wait", "backup make", "unpause --wait"):
+            self.assertEqual(self.type(line).returncode, 0, line)
+        older, height = next(self.home.glob("data-backup-*Z")).name, self.world.head() + 50
+        self.world.change(process__backups=3)
+        self.world.ready()
+        self.prepare(height)
+        self.wait_state("gone")
+        self.net.next_blocks(10, 1)
+        self.assertEqual(self.type("pause --force --stop --reason data --wait").returncode, 0)
+        done = self.type(f"backup restore {older}")
+        self.assertIn(f"halts at height {height} again", done.stdout, done.stderr)
+        self.assertFalse((self.home / "data/halted").exists())
+        self.agent.kill()
+        self.agent.start()
+        self.agent.asked(lambda: self.type("unpause").returncode == 0, "the maintenance ends")
+        self.agent.says("upgrade v2 has succeeded")
+        self.wait_state("gone")
+        self.wait_working()
+        self.assertEqual((self.read_version(), self.read_setting()), (NEW, 0))
+        # A devnet node takes the height of its data from its signing state, and so halts late.
+        # The real scenario's step `agreed_height` shows that the switch is at the right block.
+        self.assertTrue((self.home / "data/halted").exists())
+        self.assertEqual(self.read_history(), [("v2", height, "pass")])
+        self.assertIn('"restored":null', self.type("upgrade history --json").stdout)
+
+    def test_an_older_backup_halts_again(self) -> None:
+        self.begin()
+        self.restore_older_backup()
+
+    def test_an_older_backup_exits_at_the_height_again(self) -> None:
+        self.begin("dcl")
+        self.restore_older_backup()
+
+    def test_each_step_after_a_missed_height_is_shown(self) -> None:
+        self.begin()
+        spoiled = self.home / "data/spoiled"
+        fails = (f'[ "$1" = start -a -e {spoiled} ] && '
+                 "echo panic: wrong Block.Header.AppHash && exit 2")
+        self.binary.write_text(self.binary.read_text().replace("\nexec ", f"\n{fails}\nexec ", 1))
+        spoiled.touch()
+        self.type("hold")
+        self.prepare(self.world.head() + 15)
+        self.wait_state("missed")
+        self.type("unhold")
+        self.obey("reboot --to v2")
+        self.obey("pause")
+        last = self.world.wait_for("load a snapshot from after", 60).split("`")[1]
+        self.assertEqual(self.type("wait --for out").returncode, 0)
+        spoiled.unlink()
+        self.assertEqual(self.world.run(0, last).returncode, 0)
+        self.wait_state("gone")
+        self.wait_working()
+        self.assertEqual(self.read_version(), NEW)
+
+    def test_an_own_halt_height_takes_one_command(self) -> None:
+        self.begin()
+        height = self.world.head() + 25
+        (self.home / "config/app.toml").write_text(f"halt-height = {height}\n")
+        self.assertEqual(self.type(f"upgrade prepare --name v2 --file {self.binary}").returncode, 0)
+        self.assertEqual(self.type("reboot --now").returncode, 0)
+        self.obey(f"upgrade prepare --name v2 --height {height}")
+        self.assert_upgraded(height, height - 1)
+
+    def test_the_rescue_of_an_upgrade_has_no_warning(self) -> None:
+        self.begin()
+        good = self.binary.read_text()
+        self.binary.write_text(good.replace("\nexec ", '\n[ "$1" != start ] || exit 2\nexec ', 1))
+        self.prepare(self.world.head() + 30)
+        self.world.wait_for("is stuck in upgrade", 60)
+        self.binary.write_text(good)
+        done = self.type(f"upgrade prepare --name v2 --file {self.binary}")
+        self.assertNotIn("warning", done.stdout + done.stderr)
+        self.wait_state("gone")
+        self.assertEqual(self.read_version(), NEW)
+
+    def undo_early_link(self, *, is_started: bool) -> None:
+        self.begin("dcl")
+        self.world.bring(0, "v1.6")
+        self.world.tx([1], "submit-upgrade", "--name", "v1.6", "--height", str(FAR))
+        self.world.tx([2], "approve-upgrade", "--name", "v1.6")
+        self.agent.until(lambda status: status["upgrade"], "it knows the plan")
+        link = self.home / "cosmovisor/current"
+        link.unlink()
+        link.symlink_to("upgrades/v1.6")
+        if is_started:
+            self.net.node("kill", 0)
+            self.net.next_blocks(30, 1)
+        self.obey("reboot --to genesis")
+        self.agent.asked(lambda: link.resolve().name == "genesis", "the link is back")
+        self.wait_working()
+
+    def test_a_link_that_was_moved_too_early_takes_one_command(self) -> None:
+        self.undo_early_link(is_started=False)
+
+    def test_a_version_that_was_started_too_early_takes_one_command(self) -> None:
+        self.undo_early_link(is_started=True)
 
 
 class Sentry(Case):

@@ -121,6 +121,12 @@ const char *loss_describe_present(const struct agent *agent)
     return "";
 }
 
+bool loss_is_halt_ahead(const struct agent *agent)
+{
+    (void)agent;
+    return false;
+}
+
 bool loss_is_return_held(const struct agent *agent)
 {
     (void)agent;
@@ -182,7 +188,7 @@ void agent_changed(struct agent *agent)
 json_t *upgrade_command(struct agent *a, const char *word)
 {
     (void)a;
-    if (strcmp(word, "turn") == 0 || strcmp(word, "restart") == 0)
+    if (strcmp(word, "turn") == 0 || strcmp(word, "patch") == 0 || strcmp(word, "restart") == 0)
         return NULL; /* no upgrade stands against one */
     return json_refusal(COMMAND_REFUSED, "no-upgrade", word);
 }

@@ -138,7 +138,7 @@ class Scenario:
         self.expect_upgraded(name, height)
         assert int(json.loads(self.net.run_program("query", "upgrade", "applied", name, "--output", "json"))["height"]) == height
 
-    def agreed_height(self) -> None:
+    def cross_agreed_height(self) -> None:
         """The new version computes different app hashes, so a switch at any other block would leave the node behind. The height is
         usually too near for a turn, and status then says what to do."""
         self.traits["breaking"], name = True, "agreed"
@@ -153,6 +153,18 @@ class Scenario:
         self.operator.wait_status(lambda status: status["upgrade"]["armed"], "the node is armed")
         self.upgrade_others(binary, HALTED.format(height))
         self.expect_upgraded(name, height)
+
+    def agreed_height(self) -> None:
+        """Crosses an agreed height, and again from a backup that was made before it."""
+        pause = "stagger pause --force --reason data --wait"
+        self.operator.type(pause)
+        backup = re.search(r"data-backup-\S+", self.operator.type("stagger backup make"))[0]
+        self.operator.type("stagger unpause --wait")
+        self.cross_agreed_height()
+        self.operator.type(pause)
+        assert "repeats upgrade agreed" in self.operator.type(f"stagger backup restore {backup}")
+        self.operator.type("stagger unpause")
+        self.expect_working("agreed")
 
     def lost_signer(self) -> None:
         before = self.read_version()
