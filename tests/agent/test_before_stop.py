@@ -1,10 +1,15 @@
 """Tests the checks before a stop, and the commands that stop a node without a wait."""
+import hashlib
 import json
+import os
 import re
+import signal
+import threading
 from pathlib import Path
 
 import pytest
 
+from tests.runbook.scenes_upgrade import GOOD, propose_upgrade, start_single_validator
 from tests.runbook.world import World
 
 TYPO = 'pruning = "default\n'
@@ -99,11 +104,50 @@ def test_an_urgent_patch_and_its_rollback(world):
 
 @pytest.mark.parametrize("world", ["cosmos"], indirect=True)
 def test_an_urgent_patch_stops_no_chain(world):
-    world.net.node("stop", 4)
     agent = start_agent(world, "v2")
-    agent.asked(lambda: "4 of 5 validators" in agent.command("status")[1], "it misses validator 4")
-    expect(agent, 2, "block", "reboot --now --to v2")
+    agent.signal(signal.SIGSTOP)  # its view gets old
+    world.net.node("stop", 4)
+    world.net.next_blocks(10, 1)
+    threading.Timer(0.2, agent.signal, [signal.SIGCONT]).start()
+    assert agent.talk("reboot", now=True, to="v2")["code"] == "last-member"
     assert agent.status()["state"] == "IDLE"
+
+
+@pytest.mark.parametrize("world", ["cosmos"], indirect=True)
+def test_a_restore_in_a_halt_warns(world):
+    agent = start_agent(world, process__backups=1)
+    expect(agent, 0, "", "pause --force --reason backup --wait")
+    expect(agent, 0, "", "backup make")
+    assert "warning" not in agent.command("backup", "restore", "latest")[1]
+    world.net.node("stop", 4)
+    agent.asked(lambda: agent.talk("check")["signer_in_halt"], "it reports the halt")
+    expect(agent, 0, "warning: .*the chain has halted", "backup restore latest")
+
+
+def test_a_patch_without_a_way_back_warns(world):
+    """The agent runs without root's right to read any folder."""
+    home = world.net.home / "closed"
+    (home / "data").mkdir(0, parents=True)
+    steps = {f"command.{step}": "true" for step in ("stop", "start", "reinit")}
+    agent = world.agent(0, {"runtime.driver": "command", "process.home": home, **steps})
+    words = agent.words()
+    if os.geteuid() == 0:
+        agent.words = lambda: ["setpriv", "--bounding-set=-dac_override,-dac_read_search", *words]
+    world.ready()
+    expect(agent, 0, "", "hold")
+    for line in ("reboot --to v2 --dry-run", "reboot --to v2"):
+        expect(agent, 0, "without a backup.*as command.restore is not set", line)
+
+
+def test_arguments_in_one_pair_of_quotation_marks_are_named(world):
+    agent = start_agent(world)
+    world.change(process__args=f'"{agent.settings["process.args"]}"')
+    world.ready()
+    assert "remove the quotation marks" in " ".join(agent.command("check")[1].split())
+    expect(agent, 2, "remove the quotation marks", "reboot")
+    again = world.run(0, f"stagger setup --yes --user root --node-home {world.net.home_of(0)} "
+                         f"--process-args 'start --home {world.net.home_of(0)}'")
+    assert re.search(r"Next:.*restart the agent", again.stdout, re.DOTALL), again
 
 
 def test_a_pause_stops_the_node_only_if_asked(world):
@@ -134,6 +178,11 @@ def test_a_cosmos_host_without_a_kind(world):
     expect(agent, 2, "the work takes 3h", "reboot --to v2 --expected 3h --no-budget")
     expect(agent, 0, "", "reboot --to v2 --expected 110m --no-budget")
     assert agent.status()["why"]["code"] != "jail"
+    expect(agent, 0, "", "cancel")
+    agent.write(chain__others=None)
+    world.booting.touch()
+    world.boot()
+    world.ready()
 
 
 @pytest.mark.parametrize("world", ["dcl"], indirect=True)
@@ -145,3 +194,36 @@ def test_a_pending_upgrade_is_named(world):
     done = world.run(0, f"stagger upgrade prepare --name v2.0.0 --file {world.program_of(0)}")
     assert done.returncode == 0 and "pending upgrade is called v2:" in done.stderr
     expect(agent, 0, "warning: upgrade v2 is pending", "reboot --to v2.0.0")
+
+
+def test_a_plan_claims_no_more_than_has_happened():
+    with World() as world:
+        agent = start_single_validator(world, upgrade__mode="ask")
+        propose_upgrade(world, GOOD, "--instate", "--skip-handler", ahead_s=9000)
+        agent.asked(lambda: "in this node's next turn" in str(agent.status()["upgrade"]), "a plan")
+    with World() as world:
+        agent = start_single_validator(world, upgrade__mode="ask")
+        propose_upgrade(world, GOOD, "--instate", ahead_s=9000)
+        status = agent.until(lambda now: "verified" in (now["upgrade"] or {}), "a plan")
+        assert status["upgrade"]["checked"] is False
+
+
+@pytest.mark.parametrize("world", ["cosmos"], indirect=True)
+def test_an_announced_height_next_to_damaged_files(world):
+    agent, home = start_agent(world, "new", runtime__signs_on="yes"), world.net.home_of(0)
+    aside = (home / "config/genesis.json").rename(home / "aside")
+    expect(agent, 0, "is missing: .*genesis.json", "reboot --dry-run")
+    aside.rename(home / "config/genesis.json")
+    settings, file = home / "config/config.toml", world.program_of(0, "new")
+    good = settings.read_text()
+    settings.write_text(good + TYPO)
+    prepare = (f"upgrade prepare --name v2 --height 90000 --file {file} "
+               f"--checksum sha256:{hashlib.sha256(file.read_bytes()).hexdigest()}")
+    expect(agent, 0, "", prepare)
+    assert "--now" not in world.wait_for("no turn .*could not start again", 30)
+    settings.write_text(good)
+    agent.until(lambda status: status["upgrade"]["armed"], "it is armed")
+    world.program_of(0, "v2").write_text(file.read_text() + "# a different build\n")
+    world.wait_for("not ready .*was replaced", 30)
+    expect(agent, 0, "", prepare)
+    world.until(lambda: not world.shows("was replaced"), "the alert ends")

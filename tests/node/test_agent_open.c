@@ -85,6 +85,20 @@ static void a_pause_is_over_when_the_node_is_started(void **state)
     assert_int_equal(desk_world.send_count, 0);
 }
 
+/* An agent that has followed for less than two hours is left out of every second draw. */
+static void a_skipped_validator_hears_when_its_turn_can_come(void **state)
+{
+    (void)state;
+    struct agent_reason why = {.code = NULL};
+    desk_blocks(FIRST_DRAW);
+    for (int i = 0; !why.code || strcmp(why.code, "unknown") != 0; i++) {
+        assert_true(i < 300);
+        desk_blocks(1);
+        why = permit_decide(desk_agent, 0).why;
+    }
+    assert_non_null(strstr(why.sentence, "its turn can come in about "));
+}
+
 /* Only one of ten validators can be down, even at boundaries where the queue has others first. */
 static void no_stop_while_another_is_down(void **state)
 {
@@ -230,6 +244,7 @@ int main(void)
         TEST(a_young_chain_has_no_turns_yet),
         TEST(a_pause_is_over_when_the_node_is_started),
         TEST(no_stop_while_another_is_down),
+        TEST(a_skipped_validator_hears_when_its_turn_can_come),
         TEST(an_upgrade_needs_no_turn),
         TEST(too_heavy_validator_is_refused_a_turn),
         TEST(turns_reports_power_and_queue),

@@ -74,6 +74,8 @@ static void only_an_accepted_reboot_forgives_a_loss(void **state)
     group.wanted = get_ms_ago(40);
     desk_agent->turn.asked_ms = zclock_mono(); /* a command that was refused */
     expect_wait(GROUP_WAIT_SUSPECT);
+    const struct agent_reason why = group_explain_wait(desk_agent);
+    assert_non_null(strstr(why.sentence, "if not, repair that node"));
     group_note_reboot(desk_agent);
     expect_wait(GROUP_WAIT_SENTRY); /* only the order is left */
 }

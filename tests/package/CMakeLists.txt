@@ -13,6 +13,7 @@ else() # these read the package, which has no sanitizers in any case
 endif()
 
 stagger_pytest(test_compared unit 60 test_compared.py)
+stagger_pytest(test_removal command 60 test_removal.py)
 
 # These build the package with its static libraries, and some also earlier releases, systems or images.
 foreach(name IN ITEMS hardened update_in_turn update_from_release minimal_debian image reproducible)

@@ -390,7 +390,9 @@ class Room(Case):
                 (host.config / "config.toml").write_text(f'{line} = "old:1"\n')
                 host.install_v2()
                 (host.config / "config.toml").write_text(f'{line} = "{present}"\n')
-                self.assertRegex(self.roll_back(), "^ended restore ok")
+                said = self.roll_back()
+                self.assertRegex(said, "^ended restore ok")
+                self.assertEqual("needs its remote signer again" in said, not present, said)
                 self.assertEqual((host.config / "config.toml").read_text(), f'{line} = "{wanted}"\n')
 
     def test_a_home_that_is_only_read_keeps_no_version_from_returning(self):
