@@ -96,7 +96,7 @@ struct agreed_summary agreed_summarize(const struct agent *agent)
         .restart_by = agent->node.agreed.restart_by,
         .head = node_height_estimate_head(agent),
         .is_installed_late = agreed->record.stage == AGREED_MISSED &&
-                          versions_is_current(agent, &agreed->record.plan),
+                             versions_is_current(agent, &agreed->record.plan),
         .can_name_it = versions_get_kind(agent->settings) == VERSIONS_IN_TREE};
 }
 
