@@ -31,8 +31,8 @@ bool planned_return_needs_block(const struct agent *agent)
     enum coord_state state = agent->core.memory.state;
     return (state == COORD_UNPAUSING || state == COORD_SETTLING) && agent_is_ready(agent) &&
            !settings_watches_only(agent->settings) && !agent_in_set(agent) &&
-           rpc_endpoint_count(agent->rpc) == 1 && status_node_answers(agent) &&
-           pace_is_uneven(pace_measure(agent));
+           status_node_answers(agent) && pace_is_uneven(pace_measure(agent)) &&
+           rpc_endpoint_count(agent->rpc) == 1;
 }
 
 /* Returns the time that leaving and returning take. On a chain that idles, that is long only while
