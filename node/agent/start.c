@@ -274,8 +274,12 @@ static void on_chain_facts_fetched(void *owner, const struct fault *trouble)
         chain_ask(agent->chain, CHAIN_SELF, agent->self.account, on_outside_state_fetched, agent);
         return;
     }
-    agent_wait_for(agent, "%s",
-                   trouble ? obstacle_explain_trouble(agent->chain, trouble->text) : fault.text);
+    if (trouble && status_is_node_starting(agent))
+        agent_wait_for(agent, "%s", advise_on_starting_node(agent).text);
+    else
+        agent_wait_for(agent, "%s",
+                       trouble ? obstacle_explain_trouble(agent->chain, trouble->text)
+                               : fault.text);
     agent_blind_start_if_node_down(agent);
     wake_set(agent->follow.again, CONNECT_RETRY_MS);
 }

@@ -53,6 +53,11 @@ const char *concerns_describe_end(void *agent, enum message_kind kind, const cha
 /* Returns the `about` key of a remembered concern of this kind that is active, or whose cause was
  * fixed less than a minute ago. Returns NULL if there is none. */
 const char *concern_find_recent(const struct agent *agent, enum message_kind kind);
+/* Returns the level of the wait for a first signature after a concern of this kind. After an
+ * ordinary start, it is a warning only once the validator is known to miss blocks. */
+enum message_level concern_get_recovery_level(const struct agent *agent, enum message_kind kind);
+/* Advises a jailed validator. If a maintenance keeps its node down, that has to end first. */
+struct advice advise_on_jail(const struct agent *agent);
 
 /* Returns whether the concerns that were remembered last have an outage. */
 bool concerns_have_outage(const struct agent *agent);

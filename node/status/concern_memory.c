@@ -66,10 +66,11 @@ void concerns_add_from_before_restart(const struct agent *agent, struct concerns
         bool is_ours = known->kind == MESSAGE_NODE || known->kind == MESSAGE_AWAY ||
                        known->kind == MESSAGE_SIGNING;
         /* Evidence of a second signer is stored, so without it the operator has ended that concern.
-         * Whether a stopped node runs is looked up at once. */
+         * Whether a stopped node runs is looked up, which takes a moment if it still answers. */
         bool is_known = (all->known >> known->kind & 1) ||
                         strcmp(known->about, CONCERN_ELSEWHERE) == 0 ||
-                        strcmp(known->about, CONCERN_RUNS) == 0;
+                        (strcmp(known->about, CONCERN_RUNS) == 0 &&
+                         stopped_get_verdict(agent) != STOPPED_EXITING);
         if (!known->is_earlier || !is_ours || known->level < MESSAGE_CRITICAL || is_known ||
             concern_has_error(all, known->kind))
             continue;

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "node/guard/guard.h"
+#include "node/guard/stopped.h"
 #include "node/chain/obstacle.h"
 #include "node/backup/backup.h"
 #include "node/backup/folder.h"
@@ -410,8 +411,10 @@ static const char *find_agent_trouble(const struct agent *agent)
 {
     const struct agent_log *log = &agent->log;
     bool lacks_node = !status_node_answers(agent) || agent->guard.progress.catches_up;
+    bool is_joining = status_node_answers(agent) &&
+                      status_measure_start_ms(agent) < WORK_START_MS && !*find_obstacle(agent);
     bool is_absence_known = planned_explains_absence(agent) || status_is_node_starting(agent) ||
-                            (agent->alarm.work.is_repair && agent_is_away(agent));
+                            is_joining || (agent->alarm.work.is_repair && agent_is_away(agent));
     if (!agent->follow.ready && lacks_node && is_absence_known)
         return "";
     if (*find_obstacle(agent))
@@ -445,7 +448,7 @@ static void check_agent_disk(const struct agent *agent, struct concerns *all)
 static bool is_node_known_healthy(const struct agent *agent)
 {
     enum verdict_chain chain = guard_judge_chain(agent);
-    return status_node_answers(agent) &&
+    return status_node_answers(agent) && stopped_get_verdict(agent) != STOPPED_EXITING &&
            (guard_is_node_rising(agent) || status_has_node_just_signed(agent) ||
             agent->follow.halted || agent->life.suspended || chain == VERDICT_CHAIN_HALTED ||
             chain == VERDICT_CHAIN_IDLES);

@@ -33,6 +33,16 @@ const char *concern_find_recent(const struct agent *agent, enum message_kind kin
     return NULL;
 }
 
+enum message_level concern_get_recovery_level(const struct agent *agent, enum message_kind kind)
+{
+    const struct concern_memory *memory = agent->concerns;
+    for (uint32_t i = 0; memory && i < memory->count; i++)
+        if (memory->now[i].kind == kind && memory->now[i].level > MESSAGE_INFO)
+            return MESSAGE_WARNING;
+    return agent->alarm.is_silent && agent->alarm.answer != ALARM_STARTING ? MESSAGE_WARNING
+                                                                           : MESSAGE_INFO;
+}
+
 static const struct known_concern *find_listed_outage(const struct concern_memory *memory)
 {
     for (uint32_t i = 0; memory && i < memory->count; i++) {

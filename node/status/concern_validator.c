@@ -230,8 +230,8 @@ static bool report_awaited_signature(const struct agent *agent, struct concerns 
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         const char *about = concern_find_recent(agent, kinds[i]);
         struct concern *concern =
-            about ? concern_add(all, kinds[i], MESSAGE_WARNING, about, 0,
-                                "it should sign now; waiting for its first signature")
+            about ? concern_add(all, kinds[i], concern_get_recovery_level(agent, kinds[i]), about,
+                                0, "it should sign now; waiting for its first signature")
                   : NULL;
         if (concern)
             return concern->is_recovering = true;
@@ -342,10 +342,7 @@ static struct advice explain_out_of_set(const struct agent *agent)
     } else if (agent->core.own.by_trustees && agent->core.told != REASON_TRUSTEES) {
         why = advise_on_core_reason(agent, REASON_TRUSTEES);
     } else if (agent->core.own.status == COORD_JAILED) { /* whatever else holds the turn up */
-        why = advise_on_core_reason(agent, REASON_JAILED);
-        if (agent_is_in_maintenance(agent) && settings_watches_only(agent->settings) &&
-            !guard_signs_elsewhere(agent) && shell_has_command(&why.remedy))
-            why.remedy = SHELL_LINE("stagger", "unpause");
+        why = advise_on_jail(agent);
     } else if (agent->core.own.status == COORD_INACTIVE && agent_is_in_maintenance(agent)) {
         why = (struct advice){.text = "the chain has made it inactive for its missed blocks: "
                                       "`stagger unpause` ends the maintenance, and activates it",

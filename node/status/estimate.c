@@ -239,8 +239,9 @@ static struct status_estimate estimate_return_from_work(const struct agent *agen
     char expected[INPUT_DURATION_MAX], began[48] = "it has begun";
     if (m->expected_ms == 0 || since.ms == INSTANT_NEVER.ms)
         return make_estimate("return", -1, "%s",
-                             by_hand ? "no expected time was given for the maintenance"
-                                     : "it is no longer known when this turn began");
+                             by_hand && m->expected_ms == 0
+                                 ? "no expected time was given for the maintenance"
+                                 : "it is no longer known when this turn began");
     input_duration_text(m->expected_ms, expected);
     if (m->pause.n > 0)
         snprintf(began, sizeof began, "%s block %" PRIu64,

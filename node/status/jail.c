@@ -194,3 +194,15 @@ struct advice advise_on_core_reason(const struct agent *agent, enum coord_reason
     snprintf(advice.text, sizeof advice.text, "%s", role_describe_reason(agent, reason));
     return advice;
 }
+
+struct advice advise_on_jail(const struct agent *agent)
+{
+    const struct advice unjail = advise_on_core_reason(agent, REASON_JAILED);
+    if (!agent_is_in_maintenance(agent) || !settings_watches_only(agent->settings) ||
+        guard_signs_elsewhere(agent) || !shell_has_command(&unjail.remedy))
+        return unjail;
+    struct advice advice = {.remedy = SHELL_LINE("stagger", "unpause")};
+    text_fit(advice.text, sizeof advice.text,
+             "it is jailed, so first end the maintenance with `stagger unpause`; %s", unjail.text);
+    return advice;
+}

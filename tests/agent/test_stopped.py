@@ -17,8 +17,10 @@ def setUpModule():
 
 
 class Case(unittest.TestCase):
+    chain = "cosmos"
+
     def setUp(self):
-        self.world = self.enterContext(World("cosmos"))
+        self.world = self.enterContext(World(self.chain))
         self.net = self.world.devnet()
         self.home, self.alerts = self.net.home_of(0), self.net.home / "alerts"
         self.alerts.touch()
@@ -115,6 +117,21 @@ class Maintenance(Case):
         self.assertEqual(status, FAILED, said)
         self.assertIn("its node runs, although", said)
         self.assertNotIn("node is stopped", said)
+
+
+class PausedValidator(Case):
+    chain = "kira"
+
+    def test_the_alert_of_a_stray_node_outlasts_the_agent(self):
+        self.start_agent(self.world.in_its_hands())
+        self.agent.command("pause", "--stop", "--force", "--reason", "work", "--wait")
+        start_stray_node(self.world)
+        self.await_alert()
+        self.agent.kill()
+        self.agent.start().until(lambda status: status["stage"] == "running", "the agent runs")
+        self.assertEqual(self.agent.command("status", "--check")[0], 2)
+        self.agent.until(lambda status: "node runs" in status["state_sentence"], "it is seen again")
+        self.assertNotIn("; now ", self.alerts.read_text())
 
 
 class MuteNode(Case):

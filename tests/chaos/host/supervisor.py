@@ -31,11 +31,12 @@ class Service:
         self.on_change: Callable[[], None] = lambda: None
 
     def start(self, by: Actor) -> None:
+        is_restart = self.wanted and by == Actor.SUPERVISOR  # a start at a boot is none
         self.wanted = True
         if self.process:
             return
         self.cancel_restart()
-        self.restarts = self.restarts + 1 if by == Actor.SUPERVISOR else 0
+        self.restarts = self.restarts + 1 if is_restart else 0
         self.quick_exits = self.quick_exits if by == Actor.SUPERVISOR else 0
         self.process, self.started_at = self.spawn(by), now()
         self.processes.start_task(self.watch(self.process))
