@@ -9,6 +9,7 @@
 #define PLAN_MS 30000
 #define PLAN_HASTE_MS 5000
 #define SELF_MS 60000
+#define AMPLE_DOWNTIME_MS 14400000
 #define SELF_LATE_MS 10000 /* a limited node may put the question off for a minute */
 #define NODE_ANSWER_MS 900 /* in which a look at our node has ended, or it does not answer */
 
@@ -100,10 +101,12 @@ static void self_beat(struct agent *agent, int64_t now_ms)
     /* who cannot pay is asked more often whether coins have come, and who has left the set by no pause why that is */
     bool lost = settings_watches_only(agent->settings) &&
                 (!agent_in_set(agent) || own.status == COORD_JAILED);
-    /* The budget of a turn is taken from the chain's count of missed blocks, so that count has to be recent. */
+    /* The budget of a turn is taken from the chain's count of missed blocks, so that count has to
+     * be recent, unless a minute hardly changes the time until jail. */
     bool awaits_turn = settings_watches_only(agent->settings) &&
                        agent->core.memory.errand == ERRAND_REBOOT &&
-                       agent->core.memory.state < COORD_OFFLINE;
+                       agent->core.memory.state < COORD_OFFLINE &&
+                       agent_tolerated_downtime_ms(agent) < AMPLE_DOWNTIME_MS;
     int64_t pause_ms = own.known && (lost || awaits_turn || !own.funded) ? PLAN_HASTE_MS : SELF_MS;
     if (agent->queries.self_wanted ? now_ms - agent->queries.self_wanted_ms >= SELF_LATE_MS &&
                                          is_known_by_turn(agent, &own)

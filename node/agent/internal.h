@@ -74,7 +74,7 @@ void agent_forget_files(struct agent *agent);
 
 #define AGENT_IDLE_POLL_MS 1000
 #define AGENT_TURN_POLL_MS 50      /* while a block might need an immediate reaction */
-#define AGENT_BOUNDARY_POLL_MS 250 /* while a request waits, shortly before the open draw */
+#define AGENT_BOUNDARY_POLL_MS 500 /* while a request waits, shortly before the open draw */
 
 void agent_step(struct agent *agent, struct coord_event *event); /* after agent_event() */
 /* Passes the latest block to the core, if it has not seen it. */

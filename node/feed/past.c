@@ -30,8 +30,8 @@ struct feed_past {
     /* These serve the boundary that is being read. */
     uint64_t boundary;
     uint32_t commits;
-    struct reply_set pages;
-    struct hash set_hash; /* of the set that is_in_set stands for */
+    struct reply_set pages, later_set; /* the latter is of the boundary after it */
+    struct hash set_hash;              /* of the set that is_in_set stands for */
     struct header *headers;
     uint32_t count;
     struct past_member members[]; /* by address */
@@ -127,6 +127,19 @@ static bool read_headers(struct feed *feed, const json_t *result, struct fault *
     return is_good;
 }
 
+/* Completes a set with the further pages of the next boundary's, if the header promises that. */
+static void borrow_unchanged_pages(struct reply_set *set, const struct reply_set *later,
+                                   const struct header *header)
+{
+    struct fault unused;
+    if (set->here == set->total || later->total != set->total)
+        return;
+    memcpy(set->members + set->here, later->members + set->here,
+           (set->total - set->here) * sizeof *set->members);
+    if (header_check_set(header, true, set->members, set->total, &unused))
+        set->here = set->total;
+}
+
 static bool read_page(struct feed *feed, const json_t *result, struct fault *fault)
 {
     struct feed_past *past = feed->past;
@@ -137,6 +150,8 @@ static bool read_page(struct feed *feed, const json_t *result, struct fault *fau
         reply_validators(result, &page, fault) && page.count > 0 &&
         reply_set_take(set, header->height + 1, set->here / REPLY_PAGE + 1, &page, fault);
     reply_validators_destroy(&page);
+    if (is_good)
+        borrow_unchanged_pages(set, &past->later_set, header);
     if (!is_good || set->here < set->total)
         return is_good;
     bool is_unkeyed = feed->config.chain->other_keys && members_other_key(set->members, set->total);
@@ -150,7 +165,8 @@ static bool read_page(struct feed *feed, const json_t *result, struct fault *fau
             member->is_in_set = true;
     }
     past->set_hash = header->next_validators_hash;
-    free(set->members);
+    free(past->later_set.members);
+    past->later_set = *set;
     *set = (struct reply_set){.members = NULL};
     return true;
 }
@@ -313,6 +329,7 @@ void feed_past_destroy(struct feed *feed)
     if (past->ticket != 0)
         rpc_cancel(feed->config.rpc, past->ticket);
     free(past->pages.members);
+    free(past->later_set.members);
     free(past->headers);
     free(past);
     feed->past = NULL;

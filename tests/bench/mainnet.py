@@ -52,13 +52,14 @@ def count_calls_while_down(shape: Shape, failure: int, options: argparse.Namespa
 
 
 def count_calls_while_queued(options: argparse.Namespace) -> float:
-    """An eighth of the power has just gone down, so that no turn comes."""
+    """An eighth of the power has just gone down, so that no turn comes. The agent is new, so the
+    six minutes include its reading of the last two hours."""
     shape = Shape(validators=180, shares=(0.01, 0.125), past=TWO_HOURS + 600,
                   absent=lambda height: (1,) if height > Shape.head - 30 else ())
     with LargeHost(shape, options.play) as host:
         host.start_validator()
         host.command("reboot")
-        return count_calls(host.node, 120) / 120
+        return count_calls(host.node, 360) / 360
 
 
 def read_processor_s(pid: int) -> float:
