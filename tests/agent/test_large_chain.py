@@ -51,6 +51,11 @@ class Providers(unittest.TestCase):
         host.provider.failure = 0
         self.await_spare(host, 14)
 
+    def test_a_limit_is_called_that(self) -> None:
+        host = self.start_maintenance(Shape(validators=5))
+        host.provider.failure = 429
+        poll(lambda: "limits its callers" in host.read_concerns(), "it is named", 200, 20)
+
     def test_a_start_asks_a_provider_that_rests(self) -> None:
         host = self.start_maintenance(Shape(block_s=2))
         host.provider.failure, host.does_spare_sign = 403, True
