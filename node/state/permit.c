@@ -29,7 +29,8 @@ static struct agent_reason explain_skipped_draw(const struct agent *agent, enum 
     if (next == HEIGHT_NEVER.n || blocks <= 0)
         return reason_format(open_reason_code(reason), false, "%s", open_reason_sentence(reason));
     return reason_format(open_reason_code(reason), false,
-                         "its turn can come in about %s, with the draw at block %" PRIu64,
+                         "its turn can come in about %s at the earliest, "
+                         "with the draw at block %" PRIu64,
                          format_rounded_duration(blocks * agent_pace_ms(agent) + 999, wait), next);
 }
 
