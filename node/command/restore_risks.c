@@ -11,10 +11,13 @@
 #include "node/base/json_value.h"
 #include "node/base/lock.h"
 #include "node/base/marked.h"
+#include "node/base/node_options.h"
 #include "node/base/prompt.h"
 #include "node/command/check_finding.h"
 #include "node/command/commands.h"
 #include "node/home/databases.h"
+#include "node/home/halt_settings.h"
+#include "node/home/places.h"
 #include "node/runtime/runtime.h"
 #include "node/upgrade/agreed_record.h"
 #include "node/upgrade/history.h"
@@ -88,6 +91,10 @@ static bool can_repeat_upgrade(const struct settings *settings, const struct bac
     uint64_t height = backup_facts_read(path).height;
     struct agreed_record pending;
     struct fault unused;
+    char value[NODE_CONFIG_VALUE_MAX];
+    if (halt_settings_read_time(settings) > 0 ||
+        node_options_find_override(place_home(settings), "halt-height", value))
+        return false; /* the agent does not arm such a node */
     RIGHTS_OF_AGENT(settings_find_agent_dir(settings));
     return later->count == 1 && !backup->plain && runtime_driver(settings)->is_parent &&
            versions_are_switched(settings, NULL) && height > 0 &&

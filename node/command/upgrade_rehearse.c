@@ -30,6 +30,7 @@
 #define COPIES 5 /* tries to copy a database that is being written to */
 #define MB 1000000
 #define LOCK_TRIES 10
+#define LOCK_AGENT_MS 10000
 #define LOCK_QUIET_MS 1000
 #define LOCK_POLL_MS 50
 #define PASSED_TEXT "the new version makes blocks"
@@ -235,11 +236,13 @@ static int export_convert_and_check(struct command_call *call, const char *folde
     return COMMAND_DONE;
 }
 
-/* Locks the open folder. If another rehearsal has it, such as the agent's, waits until that ends. */
+/* Locks the open folder. If another rehearsal has it, such as the agent's, waits until that ends.
+ * The agent's own waits only briefly, or it could begin just before the halt. */
 static bool wait_for_lock(int place)
 {
+    int64_t limit_ms = getenv(REHEARSAL_VARIABLE) ? LOCK_AGENT_MS : STEP_MS;
     for (int64_t waited_ms = 0; flock(place, LOCK_EX | LOCK_NB) != 0; waited_ms += LOCK_POLL_MS) {
-        if (errno != EWOULDBLOCK || waited_ms > STEP_MS)
+        if (errno != EWOULDBLOCK || waited_ms > limit_ms)
             return false;
         if (waited_ms == LOCK_QUIET_MS)
             stderr_say("upgrade rehearse", "note: waiting for a rehearsal that is already running");

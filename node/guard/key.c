@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "coord/source.h"
 #include "node/guard/key_internal.h"
@@ -152,15 +153,35 @@ static void alert_owner(const struct agent *agent)
         wake_set(agent->node.decision, 0);
 }
 
+/* Returns whether an unexplained signature might be older than this process. The folder in /proc is
+ * never older than its process, so a mistake leads to a yes. */
+static bool has_signature_before_process(struct key_history history, int pid)
+{
+    char path[32];
+    struct stat about;
+    struct key_signature unused;
+    if (stat(text_fit(path, sizeof path, "/proc/%d", pid), &about) != 0)
+        return true;
+    int64_t started_ms = about.st_ctim.tv_sec * 1000 + about.st_ctim.tv_nsec / 1000000;
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < history.vote_count; i++)
+        if (history.votes[i].signature.time.ms < started_ms)
+            history.votes[kept++] = history.votes[i];
+    history.vote_count = kept;
+    return key_judge(&history, &unused);
+}
+
 /* Returns whether the driver's node runs in a different home, whose signing state has come as far
- * as this signature (invariant `own-is-own`). Any other process could be a second signer. */
+ * as this signature (invariant `own-is-own`). Any other process could be a second signer. That state
+ * also covers what a spare has signed during the move, so it explains nothing from before the start. */
 static bool is_signed_in_moved_home(const struct agent *agent, struct key_signature signature)
 {
     const char *home = place_home(agent->settings);
     char data[PATH_MAX], path[PATH_MAX];
     struct signing_state state;
     if (!home || !agent->runtime ||
-        !holder_find_moved_data(runtime_pid(agent->runtime), home, data))
+        !holder_find_moved_data(runtime_pid(agent->runtime), home, data) ||
+        has_signature_before_process(agent->guard.key.history, runtime_pid(agent->runtime)))
         return false;
     text_fit(path, sizeof path, "%s/" PLACE_STATE, data);
     bool is_own =

@@ -37,7 +37,8 @@ void agreed_update_history(struct agent *agent, bool has_succeeded)
         verdict_record_agreed(agent, &record->plan, "pass", NULL);
     else if (record->stage == AGREED_MISSED)
         verdict_record_agreed(agent, &record->plan, "fail", "the node did not halt at that height");
-    else if (agreed_find_wanted_height(record) > 0 && !versions_is_current(agent, &record->plan))
+    else if (!record->is_repeated && agreed_find_wanted_height(record) > 0 &&
+             !versions_is_current(agent, &record->plan))
         verdict_record_agreed(agent, &record->plan, NULL, NULL);
 }
 
