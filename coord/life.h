@@ -1,5 +1,6 @@
 /* The life of a version. One table decides each of its steps; HOST.md prints it. Whether a version
- * has failed is decided in verdict.h and change.h, and here what follows from that.
+ * has failed is decided in verdict.h and change.h. The turn (turn_change.c) then asks for a
+ * rollback, and the table says which step it gets.
  *
  *              stop               install              give up
  *     PROVEN --------> REQUESTED ---------> ON_TRIAL ----------> RETURNING

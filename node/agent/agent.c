@@ -42,17 +42,17 @@ static void on_changed(struct agent *agent)
     agent_notifications_poll(agent);
     if (!agent->config.notify)
         return;
-    if (agent->turn.started && !agent->follow.blind && !agent->life.told_ready) {
-        agent->life.told_ready = true;
+    if (agent->turn.started && !agent->follow.blind && !agent->instance.told_ready) {
+        agent->instance.told_ready = true;
         agent->config.notify(agent->config.owner, "READY=1");
     }
     const char *what = agent->log.waiting_for[0] ? agent->log.waiting_for
                        : agent->turn.started     ? coord_state_name(agent->core.memory.state)
                                                  : "starting";
     snprintf(status, sizeof status, "STATUS=%.180s", what);
-    if (strcmp(status, agent->life.notified) == 0)
+    if (strcmp(status, agent->instance.notified) == 0)
         return;
-    memcpy(agent->life.notified, status, sizeof status);
+    memcpy(agent->instance.notified, status, sizeof status);
     agent->config.notify(agent->config.owner, status);
 }
 
@@ -88,7 +88,7 @@ static void withdraw_reboot(struct agent *agent, enum request_owner owner)
 /* Ends the requests that were carried out, once no trial or upgrade can undo them. */
 static void settle_requests(struct agent *agent)
 {
-    if (agent->turn.started && agent_is_idle(agent) && !agent_is_in_upgrade(agent) &&
+    if (agent->turn.started && agent_is_idle(agent) && !agent_node_or_chain_is_upgrading(agent) &&
         !agent->core.memory.trial && agent->owner.life.stage == LIFE_PROVEN)
         requests_settle(&agent->owner.requests);
     agent_save_record(agent);
@@ -154,7 +154,7 @@ static void on_beat(void *owner)
 {
     struct agent *agent = owner;
     struct fault fault;
-    wake_set(agent->life.beat, BEAT_MS);
+    wake_set(agent->instance.beat, BEAT_MS);
     if (has_new_key(agent)) {
         agent_request_restart(agent);
         return;
@@ -162,7 +162,8 @@ static void on_beat(void *owner)
     agent_sync_beat(agent);
     sight_poll_version(agent, agent->rpc && status_node_answers(agent));
     guard_poll(agent);
-    if (agent->life.suspended) /* the guard judges nothing then, but the alarm needs the heights */
+    if (agent->instance
+            .suspended) /* the guard judges nothing then, but the alarm needs the heights */
         guard_poll_progress(agent);
     agent_poll_key_mark(agent);
     agent_resume_key_releases(agent);
@@ -282,7 +283,7 @@ static bool take_limits(struct agent *agent, const struct settings *settings, st
 static bool open_all(struct agent *agent, struct fault *fault)
 {
     const char *dir = agent_dir(agent);
-    if (!wake_open(&agent->life.beat, agent->loop, on_beat, agent, fault) ||
+    if (!wake_open(&agent->instance.beat, agent->loop, on_beat, agent, fault) ||
         !wake_open(&agent->turn.wake, agent->loop, agent_time, agent, fault) ||
         !wake_open(&agent->follow.again, agent->loop, agent_retry_following, agent, fault) ||
         !group_open(agent, update_withholding, fault) ||
@@ -328,7 +329,7 @@ struct agent *agent_create(const struct agent_config *config, struct fault *faul
         agent_destroy(&agent);
         return NULL;
     }
-    wake_set(agent->life.beat, BEAT_MS);
+    wake_set(agent->instance.beat, BEAT_MS);
     agent_connect(agent);
     return agent;
 }
@@ -353,7 +354,7 @@ void agent_destroy(struct agent **a)
     message_queue_destroy(
         &agent->messages); /* may run the loop, whose handlers need all of the agent */
     say_goodbye(agent);
-    wake_destroy(&agent->life.beat);
+    wake_destroy(&agent->instance.beat);
     wake_destroy(&agent->turn.wake);
     wake_destroy(&agent->node.wake);
     wake_destroy(&agent->node.decision);
@@ -368,13 +369,13 @@ void agent_destroy(struct agent **a)
     group_close(agent);
     agent_host_end(agent);
     view_destroy(&agent->follow.blind);
-    runtime_destroy(&agent->runtime, !agent->life.restarts);
+    runtime_destroy(&agent->runtime, !agent->instance.restarts);
     guard_close(agent);
     services_destroy(&agent->node.services);
     chain_destroy(&agent->chain);
     rpc_destroy(&agent->rpc);
     journal_close(&agent->journal);
-    if (agent->life.forgets)
+    if (agent->instance.forgets)
         agent_forget_files(agent);
     signer_destroy(&agent->self.signer);
     free(agent);

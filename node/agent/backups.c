@@ -36,7 +36,7 @@ static bool are_copies_needed(const struct agent *agent)
 {
     const struct life *life = &agent->owner.life;
     return life->stage != LIFE_PROVEN || might_roll_back(life, &agent->owner.requests) ||
-           guard_is_way_back_queued(agent) || agent_is_in_upgrade(agent);
+           guard_is_way_back_queued(agent) || agent_node_or_chain_is_upgrading(agent);
 }
 
 static void on_weighed(void *owner, bool ok, const char *text)

@@ -54,7 +54,7 @@ void agent_suspend(struct agent *agent)
 
 void agent_suspend_for_upgrade(struct agent *agent)
 {
-    agent->life.suspended = true;
+    agent->instance.suspended = true;
     agent_blind_end(agent);
     agent_suspend(agent);
     agent_blocks_stop(agent);
@@ -86,7 +86,8 @@ void agent_blind_poll(struct agent *agent)
     /* While blocks arrive, however slowly, only a turn in progress cannot wait for the last one. */
     bool waits =
         now_ms - agent->follow.read_ms < BLIND_MS && coord_between_turns(agent->found.memory.state);
-    if (!agent->journal || (agent->turn.started && !agent->follow.blind) || agent->life.suspended)
+    if (!agent->journal || (agent->turn.started && !agent->follow.blind) ||
+        agent->instance.suspended)
         return;
     bool has_no_source = rpc_endpoint_count(agent->rpc) == 1 && guard_is_crashing(agent);
     if (!agent->follow.blind && (now_ms - agent->follow.unheard_ms >= BLIND_MS || has_no_source) &&

@@ -287,7 +287,7 @@ void agent_blocks_stop(struct agent *agent)
 void agent_blocks_again(struct agent *agent)
 {
     struct fault fault;
-    if (agent->life.suspended || agent_blocks_start(agent, &fault))
+    if (agent->instance.suspended || agent_blocks_start(agent, &fault))
         return;
     agent_wait_for(agent, "%s", fault.text);
     wake_set(agent->follow.again, BEGIN_ANEW_MS);

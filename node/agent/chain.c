@@ -133,7 +133,7 @@ static bool same_node(const struct coord_node *a, const struct coord_node *b)
 /* The validator cannot return by then. */
 bool agent_judge_upgrade(const struct agent *agent, struct coord_node *node)
 {
-    if (node->reachable || !agent_is_upgrading(agent))
+    if (node->reachable || !agent_node_is_upgrading(agent))
         return false;
     *node = (struct coord_node){.known = true, .is_upgrading = true};
     return true;

@@ -14,7 +14,7 @@ void agent_forget(struct agent *agent)
 {
     agent_say(agent, LEVEL_UNUSUAL,
               "the agent forgets the chain and the key that it knew, and starts from scratch");
-    agent->life.forgets = true;
+    agent->instance.forgets = true;
     agent_request_restart(agent);
 }
 

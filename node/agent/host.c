@@ -551,7 +551,7 @@ void agent_host_beat(struct agent *agent)
 {
     const char *path = settings_text(agent->settings, SETTING_AGENT_REBOOT_REQUIRED);
     if (!agent->turn.started || agent->follow.blind || !agent->follow.ready ||
-        agent->life.suspended)
+        agent->instance.suspended)
         return;
     if (path)
         poll_reboot_file(agent, path);

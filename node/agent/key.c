@@ -61,7 +61,7 @@ bool agent_waits_for_quiet_key(const struct agent *agent, bool is_forced, struct
 
 bool agent_is_release_enough(const struct agent *agent)
 {
-    return agent->life.suspended || !agent_hears_commands(agent) ||
+    return agent->instance.suspended || !agent_hears_commands(agent) ||
            agent_rehearse(agent, COMMAND_UNPAUSE) != REASON_NONE;
 }
 

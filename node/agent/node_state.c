@@ -21,7 +21,7 @@ static bool has_chain_stopped(const struct agent *agent, const struct coord_node
     bool asked = agent->turn.asked_ms > agent->follow.block_seen_ms;
     int64_t least_ms = asked || !node->reachable ? HALTED_MS : UNATTENDED_HALT_MS;
     bool followed = zclock_mono() - agent->follow.ready_ms >= HALTED_MS;
-    return agent_is_ready(agent) && !agent_is_in_upgrade(agent) &&
+    return agent_is_ready(agent) && !agent_node_or_chain_is_upgrading(agent) &&
            (*agent->node.missed || (followed && agent_silent_ms(agent, least_ms) > 0));
 }
 
@@ -46,7 +46,7 @@ static bool is_restart_harmless(const struct agent *agent, const struct coord_no
     bool is_overdue = is_asked && agent->alarm.answer_for_restart == ALARM_RINGS;
     if (agent->core.memory.errand != ERRAND_REBOOT)
         return false;
-    if (agent_is_upgrading(agent))
+    if (agent_node_is_upgrading(agent))
         return is_stuck && is_asked && !agent_upgrade_has_node(agent) && !agent->follow.halted;
     return is_stuck || is_overdue || crashes || is_mute_for_wrong_key(agent, node) ||
            agent->guard.signing.needs_restart;
@@ -71,7 +71,7 @@ static bool is_maintenance_a_repair(const struct agent *agent)
 {
     return agent->core.memory.errand == ERRAND_MAINTENANCE && !agent_is_follower(agent) &&
            alarm_measure_evidence_ms(agent) >= LASTING_SILENCE_MS && agent_is_ready(agent) &&
-           agent_in_set(agent) && !agent_is_in_upgrade(agent) &&
+           agent_in_set(agent) && !agent_node_or_chain_is_upgrading(agent) &&
            coord_between_turns(agent->core.memory.state) &&
            !coord_is_missed(&agent->core, agent_view(agent));
 }

@@ -382,8 +382,8 @@ static void answer_check(struct agent *agent, bool ok, const char *text)
     desk->check_open = desk->check_own = false;
     desk->checking = NULL;
     if (!client && !own)
-        return;                   /* nobody waits for it any more */
-    if (!agent->life.suspended) { /* an era that has just begun must not end this request */
+        return;                       /* nobody waits for it any more */
+    if (!agent->instance.suspended) { /* an era that has just begun must not end this request */
         guard_poll_trial(agent);
         agent_decide(agent);
     }

@@ -238,7 +238,8 @@ static void add_versions(struct agent *agent, struct owner_sight *sight)
 
 static struct owner_sight gather_sight(struct agent *agent)
 {
-    const struct coord_memory *turn = agent->life.suspended ? NULL : agent_find_turn_memory(agent);
+    const struct coord_memory *turn =
+        agent->instance.suspended ? NULL : agent_find_turn_memory(agent);
     struct owner_sight sight = {.is_starting = runtime_is_starting(agent->runtime),
                                 .waits_at_gate = runtime_waits_at_gate(agent->runtime),
                                 .is_turn_running = agent->turn.started,

@@ -170,7 +170,8 @@ static json_t *make_upgrade_outcome_json(const struct agent *agent)
 {
     const struct halt_summary summary = halt_summarize(agent);
     char text[200];
-    if (!summary.ladder || summary.ladder->memory.state != LADDER_PROVEN || agent->life.suspended)
+    if (!summary.ladder || summary.ladder->memory.state != LADDER_PROVEN ||
+        agent->instance.suspended)
         return NULL;
     snprintf(text, sizeof text,
              summary.attempt.new_program ? "The new version is final: %" PRIu32

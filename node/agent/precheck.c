@@ -143,7 +143,7 @@ static bool is_turn_checked(const struct agent *agent)
 static bool is_upgrade_ahead(const struct agent *agent)
 {
     json_t *upgrade = upgrade_json(agent);
-    bool is_ahead = json_is_object(upgrade) && !agent_is_in_upgrade(agent);
+    bool is_ahead = json_is_object(upgrade) && !agent_node_or_chain_is_upgrading(agent);
     json_decref(upgrade);
     return is_ahead;
 }

@@ -111,7 +111,7 @@ static json_t *find_general_refusal(const struct agent *agent, const struct agen
         target_is_obsolete(agent, request->target, text, sizeof text))
         return json_refusal(COMMAND_REFUSED, "past", "%s", text);
     bool begins = request->question == ASK_REBOOT || request->question == ASK_PAUSE;
-    if (agent->life.suspended)
+    if (agent->instance.suspended)
         return upgrade_refusal(agent, "turn");
     if (!agent_hears_commands(agent) && !agent_needs_no_chain(agent, request)) {
         const struct validator_status status = status_compute(agent);

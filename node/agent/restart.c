@@ -35,7 +35,7 @@ bool restart_takes_request(const struct agent *agent, const struct agent_request
         return false;
     if (request->now || owner_is_restarting(&agent->owner))
         return true;
-    bool is_in_halt = agent->follow.halted && !agent->life.suspended && !agent->node.halted;
+    bool is_in_halt = agent->follow.halted && !agent->instance.suspended && !agent->node.halted;
     bool is_down = agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN;
     bool is_useless = agent->alarm.is_silent || is_down || agent->guard.signing.needs_restart;
     return (is_in_halt || (is_useless && is_core_unable(agent))) &&

@@ -209,7 +209,7 @@ void agent_role_poll(struct agent *agent)
     struct agent_role *role = &agent->role;
     const struct reply_status *status = role_get_node_status(agent);
     const uint8_t *address = role_get_node_address(agent);
-    if (!agent_is_follower(agent) || agent->life.suspended || agent->life.restarts)
+    if (!agent_is_follower(agent) || agent->instance.suspended || agent->instance.restarts)
         return;
     track_turn_start(agent);
     if (status && *status->moniker)
@@ -218,7 +218,7 @@ void agent_role_poll(struct agent *agent)
         return;
     if (can_act_for_key(agent, address)) {
         role->doubt = DOUBT_NONE;
-        if (agent->node.step == STEP_NONE && !agent_is_upgrading(agent))
+        if (agent->node.step == STEP_NONE && !agent_node_is_upgrading(agent))
             promote_to_validator(agent, address);
         return;
     }

@@ -12,14 +12,14 @@ json_t *agent_refuse_choice(const struct agent *agent, enum signing_choice choic
 {
     const struct guard_signing *signing = &agent->guard.signing;
     if (!signing->path || !signing->copy.content ||
-        (agent->life.suspended && !guard_awaits_signing_choice(agent)))
+        (agent->instance.suspended && !guard_awaits_signing_choice(agent)))
         return json_refusal(COMMAND_REFUSED, "nothing",
                             "the agent has no copy of this node's signing state");
     if (!signing->is_file_lower && !(choice == CHOICE_RESET && signing->is_put_back))
         return json_refusal(
             COMMAND_REFUSED, "nothing",
             "the node's signing state is not lower than the agent's copy: there is nothing to choose");
-    if (choice == CHOICE_RESTORE && !agent->life.suspended && status_node_answers(agent))
+    if (choice == CHOICE_RESTORE && !agent->instance.suspended && status_node_answers(agent))
         return json_refusal(
             COMMAND_REFUSED, "running",
             "the node is running, and reads its signing state only when it starts: stop it first");

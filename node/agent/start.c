@@ -93,7 +93,7 @@ bool agent_open_known(struct agent *agent, struct fault *fault)
     if (!agent->self.known)
         return agent_runtime_start(agent, fault);
     return open_journal_and_runtime(agent, fault) &&
-           (!agent->life.suspended || agent_peers_start(agent, fault));
+           (!agent->instance.suspended || agent_peers_start(agent, fault));
 }
 
 /* --- identifying the validator on the chain --- */
@@ -241,7 +241,7 @@ static bool start_following_chain(struct agent *agent, struct fault *fault)
 static void on_outside_state_fetched(void *owner, const struct fault *trouble)
 {
     struct agent *agent = owner;
-    if (agent->life.suspended)
+    if (agent->instance.suspended)
         return;
     if (!trouble && memcmp(agent->role.searched, agent->self.account, ADDRESS_SIZE) != 0) {
         memcpy(agent->role.searched, agent->self.account, ADDRESS_SIZE);
@@ -261,7 +261,7 @@ static void on_chain_facts_fetched(void *owner, const struct fault *trouble)
 {
     struct agent *agent = owner;
     struct fault fault;
-    if (agent->life.suspended)
+    if (agent->instance.suspended)
         return;
     if (!trouble && start_following_chain(agent, &fault)) {
         agent->follow.stage = AGENT_READING;
@@ -306,7 +306,7 @@ static bool awaits_only_own_node(const struct agent *agent)
 static void on_own_node_probed(void *owner, const struct rpc_answer *answer)
 {
     struct agent *agent = owner;
-    if (agent->life.suspended)
+    if (agent->instance.suspended)
         return;
     if (answer->outcome == RPC_OK)
         chain_compare(agent->chain, on_endpoints_compared, agent);
@@ -318,7 +318,7 @@ static void on_own_node_probed(void *owner, const struct rpc_answer *answer)
  * up now, above all the agent's own node. */
 void agent_connect(struct agent *agent)
 {
-    if (agent->life.suspended)
+    if (agent->instance.suspended)
         return; /* there is no chain to ask */
     if (awaits_only_own_node(agent))
         rpc_call(agent->rpc, "status", NULL, 0, on_own_node_probed, agent);

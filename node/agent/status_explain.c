@@ -205,7 +205,7 @@ static const char *judge_follower_stop(const struct agent *agent,
 {
     if (agent_is_away(agent))
         return stand->sentence;
-    if (agent_is_in_upgrade(agent))
+    if (agent_node_or_chain_is_upgrading(agent))
         agent_add_reason(reasons, reason_format("upgrade", true, "an upgrade needs this node"));
     else if (!coord_between_turns(agent->core.memory.state))
         agent_add_reason(

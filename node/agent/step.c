@@ -216,7 +216,7 @@ void agent_offer_permit_to_follower(struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     if (!agent_is_follower(agent) || !agent->turn.started || m->state != COORD_WAITING ||
-        agent->life.restarts)
+        agent->instance.restarts)
         return;
     agent_show_head(agent);
     if (!agent->turn.policy.group_withholds &&

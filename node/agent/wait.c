@@ -145,7 +145,8 @@ static json_t *find_failure(const struct agent *agent, const struct request *req
 static json_t *judge_done(const struct agent *agent, const struct agent_waiter *waiter)
 {
     bool rebooted = waiter->commanded; /* by `reboot` or `rollback` */
-    if (!agent_is_idle(agent) || (rebooted && (agent_is_in_upgrade(agent) || is_doubtful(agent))))
+    if (!agent_is_idle(agent) ||
+        (rebooted && (agent_node_or_chain_is_upgrading(agent) || is_doubtful(agent))))
         return NULL;
     json_t *failure = find_failure(agent, &waiter->request);
     if (failure)

@@ -56,7 +56,7 @@ static const char *describe_step(const struct agent *agent, const struct agent_w
         return status_node_answers(agent) && !agent_is_follower(agent)
                    ? SIGNING
                    : describe_return(agent, is_driven);
-    if (!agent->turn.started || agent->life.suspended)
+    if (!agent->turn.started || agent->instance.suspended)
         return status->sentence;
     switch (memory->state) {
     case COORD_PAUSING:

@@ -15,7 +15,7 @@ static const char *find_pending_upgrade(const struct agent *agent)
 {
     const struct chain_facts *facts = agent_facts(agent);
     const struct agreed_record *agreed = agreed_summarize(agent).record;
-    if (agent_is_in_upgrade(agent))
+    if (agent_node_or_chain_is_upgrading(agent))
         return NULL;
     if (facts->next.present)
         return facts->next.name;

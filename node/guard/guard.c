@@ -47,7 +47,7 @@ void guard_poll(struct agent *agent)
     if (!agent->runtime)
         return;
     stopped_poll(agent);
-    if (agent->life.suspended) { /* coord/UPGRADE.md decides on all but the key */
+    if (agent->instance.suspended) { /* coord/UPGRADE.md decides on all but the key */
         guard_poll_signing_state(agent, false);
         guard_poll_key(agent);
         return;

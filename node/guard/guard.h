@@ -374,7 +374,7 @@ bool guard_can_roll_back(const struct agent *agent);
  * says nothing about a version on trial. */
 static inline bool guard_is_at_upgrade(const struct agent *agent)
 {
-    return agent_is_upgrading(agent) ||
+    return agent_node_is_upgrading(agent) ||
            (agent->follow.halted && settings_chain(agent->settings)->plans_have_time);
 }
 

@@ -68,7 +68,7 @@ static void read_state_file(const struct agent *agent, struct key_reading *readi
     /* The home of a container or a command need not have the file, and an upgrade with a halt hides it. */
     reading->has_file =
         is_read && (is_there || agent->guard.signing.copy.content ||
-                    (runtime_driver(agent->settings)->is_parent && !agent->life.suspended));
+                    (runtime_driver(agent->settings)->is_parent && !agent->instance.suspended));
     if (is_there && has_times)
         note_reset(reading, &about);
 }

@@ -13,7 +13,7 @@ static int64_t measure_doubt_ms(const struct agent *agent, const struct key_sigh
     const struct guard_key *key = &agent->guard.key;
     int64_t now_ms = zclock_mono();
     bool has_run = key->has_seen_node_run || key->history.voting_at > 0;
-    if (agent_is_upgrading(agent))
+    if (agent_node_is_upgrading(agent))
         return -1;
     if (!has_run && now_ms - key->opened_ms < KEY_FIRST_WAIT_MS)
         return now_ms - key->opened_ms;

@@ -99,7 +99,7 @@ void guard_look_at_version(struct agent *agent)
 {
     bool is_changing = agent->node.step != STEP_NONE && agent->node.step != STEP_START;
     bool is_trial_paused = guard_is_on_trial(agent) && agent_is_in_maintenance(agent);
-    if (!agent->runtime || is_changing || agent_is_in_upgrade(agent))
+    if (!agent->runtime || is_changing || agent_node_or_chain_is_upgrading(agent))
         return;
     bool shows_content =
         !*runtime_installed(agent->runtime) || runtime_traits(agent->runtime)->is_parent;

@@ -144,7 +144,7 @@ static void record_own_height(struct agent *agent)
     const struct alarm_sight *sight = &agent->alarm.sight;
     bool is_fed = agent->follow.ready, answered = progress->answers;
     bool is_outdated = !is_fed && !agent->follow.blind &&
-                       (agent->follow.stage == AGENT_READING || agent->life.suspended);
+                       (agent->follow.stage == AGENT_READING || agent->instance.suspended);
     bool is_by_alarm = is_outdated && sight->has_asked;
     const struct reply_status *status = is_by_alarm ? &sight->status : &all->witnesses[0].status;
     uint64_t height = is_fed ? own->latest.n : (uint64_t)status->latest_height;

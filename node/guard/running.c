@@ -106,7 +106,7 @@ void guard_note_running_binary(struct agent *agent, bool at_once)
     struct guard_trial *trial = &agent->guard.trial;
     struct guard_naming *naming = &agent->guard.naming;
     bool is_calm = agent->guard.progress.answers && agent->owner.life.stage == LIFE_PROVEN &&
-                   !agent_is_upgrading(agent);
+                   !agent_node_is_upgrading(agent);
     if (at_once || agent->node.step != STEP_NONE)
         guard_forget_installed_name(agent);
     if (at_once || is_calm)

@@ -44,7 +44,7 @@ static struct height find_block_of_restarted_network(const struct agent *agent)
 {
     const struct guard_signing *s = &agent->guard.signing;
     const struct view *view =
-        agent_is_ready(agent) && !agent->life.suspended ? agent_view(agent) : NULL;
+        agent_is_ready(agent) && !agent->instance.suspended ? agent_view(agent) : NULL;
     struct height head = view ? view_head(view) : HEIGHT_NONE;
     return head.n > 0 && head.n <= s->seen_block.n &&
                    strcmp(agent->self.chain_id, agent->guard.key.chain_id) == 0 &&
@@ -61,7 +61,7 @@ static bool has_chain_halted_at_copy(const struct agent *agent)
     const struct guard_signing *s = &agent->guard.signing;
     enum verdict_chain chain = guard_judge_chain(agent);
     bool answers = agent->guard.progress.answers;
-    if (agent->life.suspended)
+    if (agent->instance.suspended)
         return s->has_chain_halted;
     bool might_have = chain == VERDICT_CHAIN_UNKNOWN && answers && guard_is_node_stalled(agent);
     if (chain == VERDICT_CHAIN_HALTED || might_have || agent->node.halted)
@@ -76,7 +76,7 @@ static void record_height_while_down(struct agent *agent, bool is_down)
 {
     struct guard_signing *s = &agent->guard.signing;
     const struct height_report *others = &agent->guard.progress.others;
-    if (!is_down || agent->life.suspended)
+    if (!is_down || agent->instance.suspended)
         s->down_height = 0;
     else if (s->down_height == 0 && s->was_down && others->heard_ms >= s->read_ms)
         s->down_height = others->height;
@@ -104,7 +104,7 @@ static bool is_node_on_copys_chain_only(const struct agent *agent, const struct 
     signing_owner_get_chain_id(&agent->guard.signing.owner, copys);
     signing_owner_get_chain_id(now, homes);
     const struct chain_witness *own = &chain_comparison(agent->chain)->witnesses[0];
-    return *copys && strcmp(copys, homes) != 0 && !agent->life.suspended &&
+    return *copys && strcmp(copys, homes) != 0 && !agent->instance.suspended &&
            !guard_is_node_down(agent) && own->answered && strcmp(own->status.chain_id, copys) == 0;
 }
 
@@ -127,7 +127,7 @@ static bool has_new_genesis(const struct agent *agent)
     char chain_id[CHAIN_ID_MAX];
     signing_owner_get_chain_id(&now, chain_id);
     return signing_compare_owners(&now, &agent->guard.signing.owner) == OWNER_NEW_GENESIS &&
-           !(agent->life.suspended && strcmp(chain_id, agent->self.chain_id) == 0);
+           !(agent->instance.suspended && strcmp(chain_id, agent->self.chain_id) == 0);
 }
 
 /* Returns whether the file is still as a previous key or chain has left it. It is the present one's
@@ -211,7 +211,7 @@ static bool is_implausible_height(const struct agent *agent, struct signing_poin
 {
     const struct guard_signing *s = &agent->guard.signing;
     const struct dated_block *latest = &agent->alarm.latest;
-    bool is_chain_seen = !agent->life.suspended &&
+    bool is_chain_seen = !agent->instance.suspended &&
                          source_is_block_recent(latest->time, agent_now(), agent_pace_ms(agent));
     uint64_t margin = is_chain_seen ? NEAR_BLOCKS : FAR_BLOCKS;
     return (s->copy.content || is_chain_seen) && point.height > s->copy.point.height + margin &&
@@ -277,7 +277,8 @@ void guard_poll_signing_state(struct agent *agent, bool at_once)
         s->was_stopped = false; /* someone else has started it */
     bool is_down = guard_is_node_down(agent), had_halted = s->has_chain_halted;
     bool is_due = at_once || is_down != s->was_down || !agent->guard.progress.answers ||
-                  agent->life.suspended || s->read_ms == 0 || zclock_mono() - s->read_ms >= READ_MS;
+                  agent->instance.suspended || s->read_ms == 0 ||
+                  zclock_mono() - s->read_ms >= READ_MS;
     record_height_while_down(agent, is_down);
     bool has_changed = is_due && update_copy_from_file(agent, is_down);
     s->was_down = is_down;

@@ -149,8 +149,8 @@ void guard_add_start_facts(void *owner, struct start_facts *facts)
         facts->is_state_unwritable = is_signing_state_unwritable(agent);
     }
     facts->is_in_maintenance =
-        agent_is_in_maintenance(agent) && !(agent->life.suspended && agent->owner.is_lent);
-    if (agent->life.suspended)
+        agent_is_in_maintenance(agent) && !(agent->instance.suspended && agent->owner.is_lent);
+    if (agent->instance.suspended)
         return; /* the rules of coord/UPGRADE.md decide the rest */
     facts->is_change_unfinished |= is_given_up && agent->node.step != STEP_RESTORE;
     facts->is_too_early = agent->node.step != STEP_NONE && delay_start_if_too_early(agent);
@@ -163,7 +163,7 @@ enum start_answer guard_apply_start_answer(void *owner, enum start_answer answer
         answer = START_NOT_BELOW_COPY;
     if (answer == START_WITHOUT_COPY)
         guard_drop_signing_copy(agent);
-    if (answer == START_NOW && !agent->life.suspended)
+    if (answer == START_NOW && !agent->instance.suspended)
         guard_create_blank_signing_state(agent);
     if (start_is_allowed(answer))
         guard_remove_stale_socket(agent);
@@ -175,7 +175,7 @@ bool guard_awaits_signing_choice(const struct agent *agent)
 {
     enum start_answer answer = agent->guard.answer;
     return (answer == START_NOT_BELOW_COPY || answer == START_NOT_BELOW_HALT) &&
-           (agent->life.suspended
+           (agent->instance.suspended
                 ? guard_is_node_down(agent)
                 : !agent->guard.progress.answers && !agent_is_in_maintenance(agent));
 }

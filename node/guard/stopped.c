@@ -59,7 +59,7 @@ static bool has_maintenance_stopped_node(const struct agent *agent)
 {
     const struct runtime_driver *driver = runtime_traits(agent->runtime);
     if (!agent_is_in_maintenance(agent) || agent_find_turn_memory(agent)->step != STEP_NONE ||
-        agent->node.step != STEP_NONE || agent->life.suspended || has_awaited_boot_come(agent))
+        agent->node.step != STEP_NONE || agent->instance.suspended || has_awaited_boot_come(agent))
         return false;
     if (driver->is_parent && is_down_for_driver(agent))
         return true;

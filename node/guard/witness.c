@@ -172,7 +172,7 @@ static void record_majority_height(struct height_report *report, uint64_t *heigh
 static bool are_own_peers_frozen(const struct agent *agent)
 {
     enum failure_kind kind = agent->guard.cause.line.kind;
-    bool is_reading = agent->follow.stage == AGENT_READING && !agent->life.suspended;
+    bool is_reading = agent->follow.stage == AGENT_READING && !agent->instance.suspended;
     if (is_reading && *agent->log.waiting_for && !agent->log.progresses)
         return true;
     if (kind == FAILURE_NEEDS_UPGRADE)

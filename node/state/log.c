@@ -40,7 +40,7 @@ void agent_changed(struct agent *agent)
 
 void agent_request_restart(struct agent *agent)
 {
-    agent->life.restarts = true;
+    agent->instance.restarts = true;
     agent->config.anew(agent->config.owner);
 }
 

@@ -107,23 +107,23 @@ bool agent_is_idle(const struct agent *agent)
 bool agent_upgrade_has_node(const struct agent *agent)
 {
     enum owner_cause cause = agent->owner.doing.cause;
-    return agent->life.suspended || cause == CAUSE_HEIGHT || cause == CAUSE_SETTING;
+    return agent->instance.suspended || cause == CAUSE_HEIGHT || cause == CAUSE_SETTING;
 }
 
-bool agent_is_upgrading(const struct agent *agent)
+bool agent_node_is_upgrading(const struct agent *agent)
 {
     return agent_upgrade_has_node(agent) || agent->node.awaits_upgrade;
 }
 
-bool agent_is_in_upgrade(const struct agent *agent)
+bool agent_node_or_chain_is_upgrading(const struct agent *agent)
 {
-    return agent_is_upgrading(agent) || agent->follow.halted;
+    return agent_node_is_upgrading(agent) || agent->follow.halted;
 }
 
 bool agent_node_is_free(const struct agent *agent)
 {
     return agent->runtime && agent->owner.doing.cause == CAUSE_NONE &&
-           agent->owner.wanted[CAUSE_TURN] == WANT_NOTHING && !agent->life.suspended &&
+           agent->owner.wanted[CAUSE_TURN] == WANT_NOTHING && !agent->instance.suspended &&
            !agent_is_in_maintenance(agent) &&
            (!agent->turn.started || agent_node_is_wanted(agent) || agent_turn_cannot_start(agent));
 }

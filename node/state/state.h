@@ -298,9 +298,9 @@ struct agent_log {
     uint64_t die_at; /* for tests: agent_mark_crash_point() calls left until the kill; 0: never */
 };
 
-/* --- the agent's lifecycle --- */
+/* --- this instance of the agent, which a new one can replace within the process --- */
 
-struct agent_life {
+struct agent_instance {
     struct wake *beat;
     bool restarts;  /* a new agent replaces this one at once, in this process */
     bool forgets;   /* the new one starts without this journal and agent.json */
@@ -340,7 +340,7 @@ struct agent {
     zloop_t *loop;
     struct agent_config config;
     struct agent_callbacks callbacks;
-    struct agent_life life;
+    struct agent_instance instance;
     struct agent_log log;
     struct agent_self self;
     struct agent_role role;
@@ -476,10 +476,10 @@ bool agent_node_is_between_starts(const struct agent *agent);
 bool agent_is_idle(const struct agent *agent);
 /* Returns whether an upgrade is stopping, changing or starting the node, or an attempt has it. */
 bool agent_upgrade_has_node(const struct agent *agent);
-/* Returns whether that is so, or the node has not finished an upgrade at a height yet. */
-bool agent_is_upgrading(const struct agent *agent);
-/* Returns whether either is so, or the chain has halted for an upgrade. */
-bool agent_is_in_upgrade(const struct agent *agent);
+/* Returns whether an upgrade has the node, or the node has yet to finish one at a height. */
+bool agent_node_is_upgrading(const struct agent *agent);
+/* Returns whether the node is upgrading, or the chain has halted for an upgrade. */
+bool agent_node_or_chain_is_upgrading(const struct agent *agent);
 /* Returns whether an upgrade can work on the node now: it should be running, and no step or
  * maintenance is in progress or waits. */
 bool agent_node_is_free(const struct agent *agent);

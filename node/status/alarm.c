@@ -55,8 +55,8 @@ static void track_exits(struct agent *agent)
     bool is_kept_up = agent->node.step == STEP_NONE || agent->node.step == STEP_START;
     bool is_left_alone = is_kept_up && !owner_is_restarting(&agent->owner) &&
                          agent->alarm.work.task == WORK_NONE &&
-                         !guard_has_previous_version(agent) && !agent_is_in_upgrade(agent) &&
-                         !guard_signs_elsewhere(agent);
+                         !guard_has_previous_version(agent) &&
+                         !agent_node_or_chain_is_upgrading(agent) && !guard_signs_elsewhere(agent);
     exits->falls = runtime_falls(agent->runtime);
     if (has_fallen)
         exits->latest_ms = zclock_mono();
@@ -141,12 +141,12 @@ static void watch_migration(struct agent *agent)
 static void add_upgrade_facts(struct agent *agent, struct alarm_facts *facts)
 {
     struct agent_alarm *alarm = &agent->alarm;
-    if (!agent_is_in_upgrade(agent)) {
+    if (!agent_node_or_chain_is_upgrading(agent)) {
         facts->step_ms = track_duration_ms(&alarm->step_ms, false);
         return;
     }
     const struct halt_progress halt = status_get_halt_progress(agent);
-    bool is_switching = agent_upgrade_has_node(agent) && !agent->life.suspended &&
+    bool is_switching = agent_upgrade_has_node(agent) && !agent->instance.suspended &&
                         agent->node.step != STEP_NONE && !agent->node.fails;
     uint64_t mark = (uint64_t)agent->node.step << 8 | (uint8_t)agent->node.percent;
     mark |= (uint64_t)halt.stage << 16;

@@ -83,7 +83,7 @@ static void on_commit_answered(void *owner, const struct rpc_answer *answer)
 /* Returns whether the node is on the agent's chain. An upgrade with a halt can change the id. */
 static bool is_on_own_chain(const struct agent *agent, const struct reply_status *status)
 {
-    return !agent->self.known || agent->life.suspended ||
+    return !agent->self.known || agent->instance.suspended ||
            strcmp(status->chain_id, agent->self.chain_id) == 0;
 }
 

@@ -165,7 +165,7 @@ static struct agent_reason explain_core_refusal(const struct agent *agent, enum 
  * or a chain that has stopped. */
 static struct agent_reason explain_no_blocks(const struct agent *agent)
 {
-    bool ours = agent_is_upgrading(agent);
+    bool ours = agent_node_is_upgrading(agent);
     if (ours && agent->core.node.catching_up) /* the others may have gone on */
         return reason_format("upgrade", true, "this node has not finished its upgrade yet");
     if (agent->follow.halted)

@@ -181,7 +181,7 @@ void concerns_check_care(const struct agent *agent, struct concerns *all)
     const char *unseen = agent->web ? web_get_listen_error(agent->web) : "";
     struct advice funds;
     concern_mark_known(all, MESSAGE_CARE, agent->turn.started && status_node_answers(agent));
-    if (agent->chain && !agent->life.suspended) /* it is asked for nothing then */
+    if (agent->chain && !agent->instance.suspended) /* it is asked for nothing then */
         check_endpoints(agent, all);
     check_damaged_records(agent, all);
     check_held_turn(agent, all);

@@ -118,9 +118,9 @@ void concerns_check_follower(const struct agent *agent, struct concerns *all)
     /* What was wrong with it as a validator no longer applies. */
     concern_mark_known(all, MESSAGE_AWAY, true);
     concern_mark_known(all, MESSAGE_SIGNING, true);
-    if (!agent->turn.started || agent->life.suspended)
+    if (!agent->turn.started || agent->instance.suspended)
         return;
-    bool is_upgrading = agent_is_in_upgrade(agent);
+    bool is_upgrading = agent_node_or_chain_is_upgrading(agent);
     check_follower_role(agent, all);
     if (is_upgrading || is_node_reported_down(all))
         return;

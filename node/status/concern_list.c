@@ -92,7 +92,7 @@ const char *concern_format_duration(int64_t ms, char text[INPUT_DURATION_MAX])
 static bool is_node_taken_down(const struct agent *agent)
 {
     enum coord_state state = agent->core.memory.state;
-    return state == COORD_OFFLINE || state == COORD_SYNCING || agent->life.suspended ||
+    return state == COORD_OFFLINE || state == COORD_SYNCING || agent->instance.suspended ||
            owner_is_restarting(&agent->owner) || owner_repeats_start(&agent->owner) ||
            guard_signs_elsewhere(agent);
 }

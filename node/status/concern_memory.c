@@ -61,7 +61,7 @@ void concerns_add_from_before_restart(const struct agent *agent, struct concerns
     for (uint32_t i = 0; i < all->count; i++)
         if (all->list[i].whose != CONCERN_NETWORK && all->list[i].level >= MESSAGE_CRITICAL)
             return;
-    for (uint32_t i = 0; memory && i < memory->count && !agent->life.suspended; i++) {
+    for (uint32_t i = 0; memory && i < memory->count && !agent->instance.suspended; i++) {
         const struct known_concern *known = &memory->now[i];
         bool is_ours = known->kind == MESSAGE_NODE || known->kind == MESSAGE_AWAY ||
                        known->kind == MESSAGE_SIGNING;

@@ -358,7 +358,7 @@ static bool has_logged_failure(const struct agent *agent)
 {
     enum failure_kind kind = agent->guard.cause.line.kind;
     bool is_planned = agent->node.halted || *agent->node.missed || agent->follow.halted;
-    return !agent->life.suspended && !agent_is_in_maintenance(agent) &&
+    return !agent->instance.suspended && !agent_is_in_maintenance(agent) &&
            (kind >= FAILURE_WRONG_HASH ||
             ((kind == FAILURE_CONSENSUS || status_is_hash_disputed(agent)) && !is_planned));
 }
@@ -369,7 +369,7 @@ static void report_missing_signer(const struct agent *agent, struct concerns *al
     const char *line = agent->guard.cause.signer.line;
     bool stays_down = agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN &&
                       agent_is_idle(agent) && !guard_is_on_trial(agent) &&
-                      !agent_is_upgrading(agent);
+                      !agent_node_is_upgrading(agent);
     const struct advice next =
         stays_down ? advise_start(agent) : remedy_advise_log(agent->settings);
     const char *repair =
@@ -450,7 +450,7 @@ static bool is_node_known_healthy(const struct agent *agent)
     enum verdict_chain chain = guard_judge_chain(agent);
     return status_node_answers(agent) && stopped_get_verdict(agent) != STOPPED_EXITING &&
            (guard_is_node_rising(agent) || status_has_node_just_signed(agent) ||
-            agent->follow.halted || agent->life.suspended || chain == VERDICT_CHAIN_HALTED ||
+            agent->follow.halted || agent->instance.suspended || chain == VERDICT_CHAIN_HALTED ||
             chain == VERDICT_CHAIN_IDLES);
 }
 
@@ -477,7 +477,7 @@ static void report_starting_node(const struct agent *agent, struct concerns *all
 
 void concerns_check_node(const struct agent *agent, struct concerns *all)
 {
-    bool ours = !agent->life.suspended && !agent->follow.halted;
+    bool ours = !agent->instance.suspended && !agent->follow.halted;
     bool is_away = agent->turn.started && !coord_between_turns(agent->core.memory.state);
     const char *waits = find_agent_trouble(agent), *new_chain = ours ? find_new_chain(agent) : NULL;
     struct advice advice;
@@ -494,7 +494,7 @@ void concerns_check_node(const struct agent *agent, struct concerns *all)
         report_lowered_signing_state(agent, all);
     else if (has_logged_failure(agent))
         report_logged_failure(agent, all);
-    else if (guard_is_signer_away(agent) && !agent->life.suspended)
+    else if (guard_is_signer_away(agent) && !agent->instance.suspended)
         report_missing_signer(agent, all);
     else if (down && *agent->node.missed && !status_is_node_worked_on(agent))
         report_missed_upgrade(agent, agent->node.missed, true, all);

@@ -79,7 +79,7 @@ static bool is_node_still_away(const struct agent *agent)
 static void keep_outage_listed(const struct agent *agent, struct concerns *all)
 {
     const struct agent_alarm *alarm = &agent->alarm;
-    if (agent->life.suspended || guard_signs_elsewhere(agent))
+    if (agent->instance.suspended || guard_signs_elsewhere(agent))
         return;
     if (!find_outage(all) && concerns_await_signature(agent))
         concerns_add_standing_outage(agent, all);

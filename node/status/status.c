@@ -132,7 +132,7 @@ static const char *describe_state(const struct agent *agent, const struct valida
         return "its node is being restarted, without a turn";
     if (owner_repeats_start(&agent->owner) && agent_node_is_wanted(agent))
         return "a start of its node is owed; `stagger pause --reason repair` ends its repetitions";
-    if (agent->life.suspended)
+    if (agent->instance.suspended)
         return "taking the node through an upgrade";
     if (!agent->turn.started)
         return agent->follow.stage == AGENT_READING ? "starting: reading blocks"

@@ -16,7 +16,7 @@
 
 bool status_is_meant_to_run(const struct agent *agent)
 {
-    if (agent->life.suspended || agent->follow.halted)
+    if (agent->instance.suspended || agent->follow.halted)
         return false;
     return agent_node_is_wanted(agent) || agent_turn_cannot_start(agent);
 }
@@ -165,7 +165,8 @@ bool status_is_spare_silent(const struct agent *agent)
                                          alarm->latest.height > signed_at + SILENT_BLOCKS))
         return true;
     return !sight.sees_new_blocks && !sight.is_unasked && alarm->is_silent &&
-           zclock_mono() - alarm->started_ms >= SILENT_MS && !agent_is_in_upgrade(agent);
+           zclock_mono() - alarm->started_ms >= SILENT_MS &&
+           !agent_node_or_chain_is_upgrading(agent);
 }
 
 bool status_is_known_out_of_set(const struct agent *agent)

@@ -84,7 +84,7 @@ void era_follow_node(struct agent *agent)
     struct owner_record *owner = &agent->owner;
     const struct query_plan *plan = plan_find_passed_switch(agent);
     int64_t rose_ms = agent->guard.progress.rose_ms;
-    if (!agent->runtime || agent_is_upgrading(agent))
+    if (!agent->runtime || agent_node_is_upgrading(agent))
         return;
     if (plan)
         requests_enter_era(&owner->requests, (uint64_t)plan->upgrade_time_s);

@@ -244,7 +244,7 @@ void halt_restore_from_journal(struct halt *halt)
     halt->voters.noted = noted;
     if (!away)
         return;
-    agent->life.suspended = true;
+    agent->instance.suspended = true;
     agent->charter.id = halt->kept.charter;
     if (noted)
         start_state_machine(halt);
@@ -455,8 +455,8 @@ static void finish_if_final(struct halt *halt)
 {
     struct agent *agent = halt->agent;
     struct fault fault;
-    if (halt->core.memory.state != LADDER_PROVEN || !agent->life.suspended ||
-        agent->life.restarts || !agent->runtime)
+    if (halt->core.memory.state != LADDER_PROVEN || !agent->instance.suspended ||
+        agent->instance.restarts || !agent->runtime)
         return;
     if (!halt->through_ms)
         halt->through_ms = zclock_mono();
@@ -492,18 +492,18 @@ void halt_poll(struct halt *halt)
     halt->policy.reached = node_height_find_reached(agent);
     voters_follow_set(halt);
     start_without_chain(halt);
-    if (!halt->begun && !agent->life.suspended && halt->voters.roll.count > 0 &&
+    if (!halt->begun && !agent->instance.suspended && halt->voters.roll.count > 0 &&
         agent->turn.started && !agent->follow.blind)
         start_state_machine(halt);
     if (halt->begun) {
-        if (!agent->life.suspended)
+        if (!agent->instance.suspended)
             follow_scheduled_plan(halt);
         check_node_home(halt);
         if (halt_is_planned(halt))
             rehearse_compute_checksum(halt);
         report_if_prepared(halt);
     }
-    if (halt->begun && !agent->life.suspended) {
+    if (halt->begun && !agent->instance.suspended) {
         halt_update_confirmation_need(halt);
         rehearse_if_due(halt);
     }
@@ -517,7 +517,7 @@ void halt_on_gossip(struct halt *halt, bool first)
         return;
     if (first) {
         set_gossip_plan(halt);
-        if (halt->agent->life.suspended)
+        if (halt->agent->instance.suspended)
             voters_restore_final_records(halt);
     }
     voters_read_gossip(halt);

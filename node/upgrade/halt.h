@@ -1,7 +1,7 @@
 /* Summarizes an upgrade with a halt for the files that show or announce it:
  * status/concern_upgrade.c, agent/page.c and agent/peers.c. All others ask the agent's state
  * (state/state.h) whether the chain has halted (follow.halted), and whether the agent is suspended
- * (life.suspended). */
+ * (instance.suspended). */
 #ifndef STAGGER_NODE_UPGRADE_HALT_H
 #define STAGGER_NODE_UPGRADE_HALT_H
 

@@ -119,7 +119,7 @@ static inline bool halt_is_active(const struct halt *halt)
 {
     enum ladder_state state = halt->core.memory.state;
     return halt->begun && state != LADDER_NONE &&
-           (state != LADDER_PROVEN || halt->agent->life.suspended);
+           (state != LADDER_PROVEN || halt->agent->instance.suspended);
 }
 
 /* Returns whether the chain has halted for the upgrade, and this node has not missed the halt. */

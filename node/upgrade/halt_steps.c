@@ -42,7 +42,7 @@ void halt_steps_ask(struct halt *halt, enum owner_goal goal, const struct ladder
 static bool has_launched_attempt(const struct halt *halt)
 {
     enum ladder_state state = halt->core.memory.state;
-    return halt->agent->life.suspended &&
+    return halt->agent->instance.suspended &&
            (state == LADDER_LAUNCHED || state == LADDER_ENROLLED || state == LADDER_PROVEN);
 }
 
@@ -57,7 +57,7 @@ void halt_steps_add_sight(const struct halt *halt, struct owner_sight *sight)
 {
     const struct ladder_rung *attempt = &halt->work.wish.node.rung;
     bool is_launched = has_launched_attempt(halt) && halt->work.wish.kind == LADDER_LAUNCH;
-    if (halt->agent->life.suspended)
+    if (halt->agent->instance.suspended)
         sight->ladder = is_launched ? OWNER_LADDER_LAUNCHED : OWNER_LADDER_HOLDS;
     sight->is_return = !attempt->new_program;
     sight->has_attempts_version = halt->kept.placed == attempt->attempt + 1;

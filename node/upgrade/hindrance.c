@@ -57,8 +57,8 @@ static bool is_still_to_come(const struct agent *agent, const json_t *upgrade)
     bool has_date = in_number(upgrade, "height") > 0 || json_object_get(upgrade, "left_ms");
     bool is_dropped =
         strcmp(in_text(upgrade, "kind"), "agreed") == 0 && agent->node.agreed.height == 0;
-    return has_date && !is_dropped && !in_bool(upgrade, "stands") && !agent_is_in_upgrade(agent) &&
-           in_number(upgrade, "first") == 0;
+    return has_date && !is_dropped && !in_bool(upgrade, "stands") &&
+           !agent_node_or_chain_is_upgrading(agent) && in_number(upgrade, "first") == 0;
 }
 
 bool hindrance_applies_to_halt(const struct agent *agent)

@@ -52,7 +52,7 @@ json_t *loss_describe_coming(const struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
     const json_t *records = upgrade ? plan_notes_get(&upgrade->notes, "records") : NULL;
-    if (!records || (agent->life.suspended && upgrade->halt.core.memory.state == LADDER_PROVEN))
+    if (!records || (agent->instance.suspended && upgrade->halt.core.memory.state == LADDER_PROVEN))
         return json_null();
     json_t *loss = unexported_describe(read_stake(&upgrade->notes), in_bool(records, "fork"));
     if (json_is_object(loss))
@@ -301,7 +301,7 @@ const char *loss_describe_present(const struct agent *agent)
 void loss_poll(struct agent *agent)
 {
     struct upgrade *upgrade = agent->upgrade;
-    if (agent->turn.started && !agent->life.suspended && agent_facts(agent)->plan_at.known)
+    if (agent->turn.started && !agent->instance.suspended && agent_facts(agent)->plan_at.known)
         follow_coming_plan(agent);
     upgrade->halt.policy.has_unexported_records = loss_find_at_stake(agent) != 0;
     if (*upgrade->halt.home)

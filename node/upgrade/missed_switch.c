@@ -150,7 +150,7 @@ bool missed_switch_poll(struct agent *agent, bool *is_guess)
     struct query_plan *missed = &agent->upgrade->missed;
     struct requests *requests = &agent->owner.requests;
     *is_guess = false;
-    if (!agent->runtime || !agent_is_ready(agent) || agent_is_upgrading(agent))
+    if (!agent->runtime || !agent_is_ready(agent) || agent_node_is_upgrading(agent))
         return false;
     const struct query_plan *due = find_missed_switch(agent, &room, is_guess);
     if (!due) {

@@ -35,7 +35,7 @@ static int64_t choose_poll_interval(const struct halt *halt)
     const struct ladder_memory *m = &halt->core.memory;
     if (halt_is_launched(halt))
         return m->answered ? CALM_MS / 2 : HASTE_MS;
-    if (halt->agent->life.suspended || !is_before_node_stop(m->state))
+    if (halt->agent->instance.suspended || !is_before_node_stop(m->state))
         return ASLEEP_MS;
     int64_t left_ms = m->plan.time.ms - EARLY_MS - upgrade_now(halt->agent).ms;
     if (left_ms > 0)
@@ -226,7 +226,7 @@ static void on_node_seen(struct agent *agent, enum sight_news news,
 static void on_poll_due(void *owner)
 {
     struct agent *agent = owner;
-    bool due = !agent->life.suspended &&
+    bool due = !agent->instance.suspended &&
                is_before_node_stop(agent->upgrade->halt.core.memory.state) &&
                choose_poll_interval(&agent->upgrade->halt) <= CALM_MS;
     if (halt_is_launched(&agent->upgrade->halt))

@@ -202,7 +202,8 @@ struct prospect prospect_collect(const struct agent *agent, const json_t *upgrad
                                 .lacks_gossip = !agent->gossip,
                                 .is_alone =
                                     agent->gossip && gossip_stats(agent->gossip).bound == 0};
-    if (!agent->upgrade || !agent_is_ready(agent) || agent->follow.halted || agent->life.suspended)
+    if (!agent->upgrade || !agent_is_ready(agent) || agent->follow.halted ||
+        agent->instance.suspended)
         return prospect;
     if (agent->upgrade->timed)
         collect_at_time(agent, &prospect);

@@ -14,7 +14,7 @@
 json_t *report_refuse_turn(const struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
-    bool held = agent->life.suspended, together = upgrade->halt.begun;
+    bool held = agent->instance.suspended, together = upgrade->halt.begun;
     bool over = together && upgrade->halt.core.memory.state == LADDER_PROVEN;
     bool ours =
         agent->follow.halted && !agent->node.halted && (together || upgrade->at_height.manages);

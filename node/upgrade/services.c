@@ -74,7 +74,7 @@ void upgrade_services_poll(struct agent *agent)
     struct services_plan found = {.name = ""};
     if (!agent->turn.started || agent->follow.blind || !agent->runtime ||
         !chain_facts(agent->chain)->plan_at.known || !runtime_traits(agent->runtime)->starts ||
-        agent->life.suspended || plan_requests_is_answer_stale(agent))
+        agent->instance.suspended || plan_requests_is_answer_stale(agent))
         return;
     if (plan && missed_switch_precedes(agent, plan))
         plan = halt = NULL;

@@ -59,7 +59,7 @@ void upgrade_note_restart(struct agent *agent)
 {
     sight_forget(agent);
     at_height_note_start(agent);
-    if (!agent->life.suspended)
+    if (!agent->instance.suspended)
         reopen_restore_state(&agent->upgrade->halt);
 }
 

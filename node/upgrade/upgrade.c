@@ -70,7 +70,7 @@ static void apply_early_confirmation(struct agent *agent)
 void upgrade_poll(struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
-    if (!agent->life.suspended) {
+    if (!agent->instance.suspended) {
         confirmed_check_plan(agent);
         at_height_poll(agent);
     }
@@ -138,7 +138,7 @@ static const struct query_plan *find_proposal_to_confirm(const struct agent *age
     const struct halt *halt = &agent->upgrade->halt;
     bool is_needed = (rolling_is_pending(agent) && !rolling_is_allowed(agent)) ||
                      (halt_is_active(halt) && halt->asks);
-    return is_needed || agent->follow.halted || agent->life.suspended
+    return is_needed || agent->follow.halted || agent->instance.suspended
                ? NULL
                : confirmed_find_proposal(agent);
 }
@@ -269,7 +269,7 @@ static bool is_new_version_started(const struct agent *agent)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     const struct life *life = &agent->owner.life;
-    if (agent->life.suspended)
+    if (agent->instance.suspended)
         return halt_is_launched(&agent->upgrade->halt);
     return at_height->early ||
            (life_awaits_upgrade(life) && life_is_about(life, &at_height->plan) &&
@@ -345,7 +345,7 @@ bool upgrade_is_idle(const struct agent *agent)
     bool none = json_is_null(some) && facts->plan_at.known && !facts->next.present &&
                 facts->ballot_count == 0 && (!*open->name || open->late);
     json_decref(some);
-    return none && agent->turn.started && !agent->follow.blind && !agent->life.suspended;
+    return none && agent->turn.started && !agent->follow.blind && !agent->instance.suspended;
 }
 
 /* --- creation and destruction --- */

@@ -124,7 +124,7 @@ void voters_follow_set(struct halt *halt)
     struct agent *agent = halt->agent;
     enum ladder_state state = halt->core.memory.state;
     uint32_t count;
-    bool fixed = agent->life.suspended || (state >= LADDER_HALTED && state != LADDER_PROVEN);
+    bool fixed = agent->instance.suspended || (state >= LADDER_HALTED && state != LADDER_PROVEN);
     if (fixed || !agent->turn.started || agent->follow.blind || !agent->follow.ready)
         return;
     struct journal_voter *voters = list_next_voters(halt, &count);

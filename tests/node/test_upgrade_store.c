@@ -198,7 +198,7 @@ static void outcome_is_recorded_once_disk_works(void **state)
     assert_non_null(mkdtemp(dir));
     assert_int_equal(rmdir(dir), 0);
     assert_true(settings_read_flag(settings, SETTING_AGENT_DIR, dir, &fault));
-    agent->life.suspended = true;
+    agent->instance.suspended = true;
     halt->on = halt->begun = true;
     snprintf(halt->kept.name, sizeof halt->kept.name, "v2");
     halt->core.memory = (struct ladder_memory){.state = LADDER_ENROLLED,
@@ -314,7 +314,7 @@ static struct ladder_memory *enter_upgrade_state(enum ladder_state state, uint64
 {
     struct halt *halt = &agent->upgrade->halt;
     set_voters(3);
-    agent->life.suspended = true;
+    agent->instance.suspended = true;
     halt->begun = true;
     halt->core.memory = (struct ladder_memory){.state = state,
                                                .last = {100},
@@ -375,7 +375,7 @@ static void commands_are_refused_before_launch(void **state)
 {
     (void)state;
     struct ladder_memory *m = enter_upgrade_state(LADDER_READY, 0);
-    agent->life.suspended = false;
+    agent->instance.suspended = false;
     m->begun = m->launched = m->answered = false;
     expect_command_answer("give-up", COMMAND_REFUSED, "`stagger upgrade go`");
     expect_command_answer("retry", COMMAND_REFUSED, "`stagger upgrade go`");
