@@ -50,7 +50,7 @@ static bool walk_entry(struct walk *walk, int folder, const char *name, int dept
         return true;
     snprintf(walk->path + length, sizeof walk->path - length, "%s%s", depth ? "/" : "", name);
     if (S_ISDIR(entry.about.stx_mode) && depth < DEPTH_MAX) {
-        int OPENED inner = openat(folder, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+        int OPENED inner = disk_open_real_folder(folder, name);
         goes_on = inner < 0 || walk_folder(walk, inner, depth + 1);
     } else if (S_ISREG(entry.about.stx_mode) || S_ISLNK(entry.about.stx_mode)) {
         goes_on = walk->visit(walk->owner, &entry);

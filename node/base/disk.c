@@ -64,6 +64,11 @@ bool disk_fault(const char *what, struct fault *fault)
     return fault_set(fault, "%.250s: %s", what, strerror(errno));
 }
 
+int disk_open_real_folder(int above, const char *name)
+{
+    return openat(above, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
+
 int disk_folder_at(int above, const char *path, struct fault *fault)
 {
     int fd = openat(above, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

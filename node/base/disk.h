@@ -52,6 +52,9 @@ int disk_folder(const char *path, struct fault *fault);
 /* Opens a folder relative to the open folder `above`. Returns -1 with errno and a fault. */
 int disk_folder_at(int above, const char *path, struct fault *fault);
 
+/* Opens a folder in `above`, unless its name is a symbolic link. Returns -1 with errno. */
+int disk_open_real_folder(int above, const char *name);
+
 /* Returns whether the user that this thread acts as (rights.h) has this access to the path, like
  * access(2). Sets errno if not. */
 bool disk_allows(const char *path, int mode);

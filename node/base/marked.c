@@ -15,17 +15,12 @@
 
 const struct mark_owner marked_duplicate = {.data = ""};
 
-static int open_without_link(int above, const char *name)
-{
-    return openat(above, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-}
-
 /* --- marks --- */
 
 bool marked_read(int above, const char *name, struct mark *mark)
 {
     char text[sizeof *mark];
-    int OPENED folder = open_without_link(above, name);
+    int OPENED folder = disk_open_real_folder(above, name);
     int OPENED file =
         folder < 0 ? -1 : openat(folder, MARK_NAME, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     ssize_t size = file < 0 ? -1 : read(file, text, sizeof text - 1);
@@ -63,7 +58,7 @@ static bool make_folder(int above, const char *name)
     RIGHTS_OF(rights_find_namer(above));
     if (mkdirat(above, name, S_IRWXU) != 0)
         return false;
-    int OPENED made = open_without_link(above, name); /* the parent's owner can exchange it */
+    int OPENED made = disk_open_real_folder(above, name); /* the parent's owner can exchange it */
     return geteuid() == user.uid || fchown(made, user.uid, user.gid) == 0;
 }
 
@@ -88,7 +83,7 @@ int marked_create(int above, const char *name, const char *label, const char *da
         (void)fault_set(fault, "%.200s: cannot be made: %s", name, strerror(errno));
         return -1;
     }
-    int OPENED folder = open_without_link(above, name);
+    int OPENED folder = disk_open_real_folder(above, name);
     int OPENED model = open(data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (folder >= 0 && model >= 0)
         (void)file_give(folder, model);
@@ -102,7 +97,7 @@ int marked_create(int above, const char *name, const char *label, const char *da
  * when a process was killed while it wrote the mark. */
 static bool is_empty(int above, const char *name)
 {
-    int OPENED folder = open_without_link(above, name);
+    int OPENED folder = disk_open_real_folder(above, name);
     DIR *LISTED list = folder < 0 ? NULL : disk_list(folder);
     if (!list)
         return errno == ENOENT;
@@ -152,7 +147,7 @@ static bool remove_folder(int above, const char *name, int depth, struct fault *
         return true;
     if (errno == EBUSY)
         return fault_set(fault, "a file system is mounted there, and is left alone");
-    int OPENED folder = open_without_link(above, name);
+    int OPENED folder = disk_open_real_folder(above, name);
     if (folder < 0 || fstat(folder, &inner) != 0 || fstatat(folder, "..", &outer, 0) != 0)
         return fault_set(fault, "cannot be removed: %s", strerror(errno));
     if (inner.st_dev != outer.st_dev)
@@ -183,7 +178,7 @@ bool marked_remove(int above, const char *name, const char *within, const struct
                          name);
     if (!within)
         return remove_entry(above, name, 0, fault);
-    int OPENED folder = open_without_link(above, name);
+    int OPENED folder = disk_open_real_folder(above, name);
     if (folder < 0)
         return errno == ENOENT || disk_fault(name, fault);
     return remove_entry(folder, within, 0, fault);

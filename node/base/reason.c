@@ -5,27 +5,24 @@
 #include <string.h>
 
 #include "proto/base/shown.h"
+#include "proto/base/text.h"
 
 #define LINE_MAX_BYTES 2000
 #define QUOTED_BEFORE 120 /* bytes of a line, before the words that show a failure */
 #define LACKS_HANDLER " instate upgrade is not set" /* KIRA, after the plan's name in quotes */
 
-static bool starts_with(const char *line, const char *words)
-{
-    return strncmp(line, words, strlen(words)) == 0;
-}
-
 bool reason_is_crash(const char *line)
 {
     const char *after_capitals = line + strspn(line, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
-    bool is_signal = starts_with(line, "SIG") && starts_with(after_capitals, ": ");
-    return is_signal || starts_with(line, "panic: ") || starts_with(line, "fatal error: ");
+    bool is_signal = text_starts_with(line, "SIG") && text_starts_with(after_capitals, ": ");
+    return is_signal || text_starts_with(line, "panic: ") ||
+           text_starts_with(line, "fatal error: ");
 }
 
 /* Returns whether the line looks like cobra's usage text: "Usage:", an indented line, or "Use ... --help". */
 static bool is_usage_line(const char *line)
 {
-    return *line == ' ' || starts_with(line, "Use \"") || line[strlen(line) - 1] == ':';
+    return *line == ' ' || text_starts_with(line, "Use \"") || line[strlen(line) - 1] == ':';
 }
 
 /* Copies a line to `out` without its ANSI colour codes, and returns `out`. It also recognises codes
@@ -51,7 +48,7 @@ void reason_follow(char *reason, size_t room, const char *coloured)
     if (!*strip_colours(coloured, line))
         return;
     if (reason_is_crash(line) ||
-        !(reason_is_crash(reason) || (starts_with(reason, "Error: ") && is_usage_line(line))))
+        !(reason_is_crash(reason) || (text_starts_with(reason, "Error: ") && is_usage_line(line))))
         (void)text_shown(line, reason, room);
 }
 

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "node/base/disk.h"
 #include "node/base/marked.h"
 #include "node/base/version_env.h"
 #include "node/binary/internal.h"
@@ -19,7 +20,7 @@
 static int claim_folder(int tree, const char *name)
 {
     struct stat ours, there;
-    int fd = openat(tree, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    int fd = disk_open_real_folder(tree, name);
     if (fd >= 0 && (flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) &&
         fstat(fd, &ours) == 0 && fstatat(tree, name, &there, AT_SYMLINK_NOFOLLOW) == 0 &&
         ours.st_ino == there.st_ino)

@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "node/backup/tree.h"
+#include "node/base/disk.h"
 #include "node/base/file.h"
 #include "node/binary/internal.h"
 #include "proto/base/input.h"
@@ -59,12 +60,6 @@ static void join_path(const char *above, const char *name, char path[COSMOVISOR_
     snprintf(path, COSMOVISOR_PATH_MAX, "%.3800s%s%s", above, *above ? "/" : "", name);
 }
 
-/* Opens a folder that is no link. Returns -1 with errno. */
-static int open_real_folder(int above, const char *name)
-{
-    return openat(above, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-}
-
 /* --- the list of what came with the binary --- */
 
 /* Writes a file's line of the list, between two line breaks. */
@@ -79,7 +74,7 @@ static void format_list_line(const char *path, const struct stat *about, char li
 static bool list_folder(const struct installing *installing, int above, const char *name,
                         const char *path, FILE *out, struct fault *fault)
 {
-    DIR *LISTED folder = fdopendir(open_real_folder(above, name));
+    DIR *LISTED folder = fdopendir(disk_open_real_folder(above, name));
     char below[COSMOVISOR_PATH_MAX], line[LINE_MAX_BYTES];
     struct stat about;
     for (const char *entry; (entry = disk_next(folder)) != NULL;) {
@@ -197,14 +192,14 @@ static bool carry_subfolder(const struct installing *installing, int from, int t
 {
     char kept[UNPACK_PATH_MAX];
     struct stat about;
-    int OPENED source = open_real_folder(from, name);
-    int OPENED target = open_real_folder(to, name);
+    int OPENED source = disk_open_real_folder(from, name);
+    int OPENED target = disk_open_real_folder(to, name);
     if (source < 0 || fstat(source, &about) != 0)
         return disk_fault(path, fault);
     if (target < 0) {
         choose_kept_name(installing, from, to, path, kept);
         if (mkdirat(to, kept, S_IRWXU) == 0)
-            target = open_real_folder(to, kept);
+            target = disk_open_real_folder(to, kept);
     }
     if (target < 0 || fchmod(target, (about.st_mode & 07777) | S_IRWXU) != 0)
         return disk_fault(path, fault);
@@ -223,7 +218,7 @@ static bool carry_folder(const struct installing *installing, int from, int to, 
     if (faccessat(from, ".", W_OK | X_OK, AT_EACCESS) != 0)
         return fault_set(fault, "%.200s cannot be written to: give it to the node's user",
                          *path ? path : "it");
-    DIR *LISTED folder = fdopendir(open_real_folder(from, "."));
+    DIR *LISTED folder = fdopendir(disk_open_real_folder(from, "."));
     for (const char *name; (name = disk_next(folder)) != NULL;) {
         join_path(path, name, below);
         if (fstatat(from, name, &about, AT_SYMLINK_NOFOLLOW) != 0)
@@ -300,16 +295,16 @@ static void link_missing_files(const struct linked_folder *source, int from, con
 {
     char below[COSMOVISOR_PATH_MAX];
     struct stat about;
-    DIR *LISTED folder = fdopendir(open_real_folder(from, "."));
+    DIR *LISTED folder = fdopendir(disk_open_real_folder(from, "."));
     for (const char *name; (name = disk_next(folder)) != NULL;) {
         join_path(path, name, below);
-        int OPENED inner = open_real_folder(from, name);
+        int OPENED inner = disk_open_real_folder(from, name);
         if (inner >= 0)
             (void)mkdirat(to, name, 0755);
         else if (!source->leaving || fstatat(from, name, &about, AT_SYMLINK_NOFOLLOW) != 0 ||
                  !came_with_old_binary(source->leaving, below, &about))
             link_file(source, from, to, name, below);
-        int OPENED target = inner >= 0 ? open_real_folder(to, name) : -1;
+        int OPENED target = inner >= 0 ? disk_open_real_folder(to, name) : -1;
         if (target >= 0)
             link_missing_files(source, inner, below, target);
     }
@@ -326,7 +321,7 @@ bool install_stage(struct fetch_draft *draft, struct fault *fault)
         return false;
     int OPENED tried = disk_folder_at(draft->fd, draft->folder, fault);
     int OPENED version = disk_folder_at(draft->fd, DRAFT_VERSION, fault);
-    int OPENED old = open_real_folder(draft->tree, draft->folder);
+    int OPENED old = disk_open_real_folder(draft->tree, draft->folder);
     if (tried < 0 || version < 0)
         return false;
     join_path(draft->path, DRAFT_VERSION, source.path);
@@ -347,9 +342,9 @@ uint64_t install_measure_draft(int draft)
 {
     uint64_t bytes = 0;
     struct stat about;
-    DIR *LISTED folder = fdopendir(open_real_folder(draft, "."));
+    DIR *LISTED folder = fdopendir(disk_open_real_folder(draft, "."));
     for (const char *name; (name = disk_next(folder)) != NULL;) {
-        int OPENED below = open_real_folder(draft, name);
+        int OPENED below = disk_open_real_folder(draft, name);
         if (below >= 0)
             bytes += install_measure_draft(below);
         else if (fstatat(draft, name, &about, AT_SYMLINK_NOFOLLOW) == 0)
@@ -402,8 +397,8 @@ static bool exchange_binary(const struct installing *installing, bool is_undoing
                             struct fault *fault)
 {
     int OPENED version = disk_folder_at(installing->draft, DRAFT_VERSION, fault);
-    int OPENED old = open_real_folder(installing->tree, installing->folder);
-    int OPENED bin = open_real_folder(old, "bin");
+    int OPENED old = disk_open_real_folder(installing->tree, installing->folder);
+    int OPENED bin = disk_open_real_folder(old, "bin");
     bool is_note_first = is_undoing ? faccessat(version, installing->binary, F_OK, 0) == 0
                                     : faccessat(old, installing->binary, F_OK, 0) != 0;
     const char *first = is_note_first ? INSTALL_NOTE : installing->binary;
@@ -423,13 +418,13 @@ static bool exchange_binary(const struct installing *installing, bool is_undoing
 static enum fetch_way install_over_folder(struct installing *installing, bool is_alone,
                                           struct fault *fault)
 {
-    int OPENED old = open_real_folder(installing->tree, installing->folder);
+    int OPENED old = disk_open_real_folder(installing->tree, installing->folder);
     if (old < 0) {
         (void)(errno == ENOTDIR || errno == ELOOP ? fault_set(fault, "it is a link or a file")
                                                   : disk_fault("it cannot be opened", fault));
         return FETCH_NOT_PLACED;
     }
-    int OPENED bin = open_real_folder(old, "bin");
+    int OPENED bin = disk_open_real_folder(old, "bin");
     installing->earlier = read_file_list(installing);
     installing->set_aside = json_object();
     enum fetch_way way = bin >= 0 && replaces_only_binary(installing, is_alone) ? FETCH_BINARY_ALONE

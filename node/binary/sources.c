@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "node/base/disk.h"
 #include "node/genesis/program.h"
 #include "node/binary/internal.h"
 
@@ -200,7 +201,7 @@ static bool move_installed_files(const char *folder, int bin, struct fault *faul
     char path[COSMOVISOR_PATH_MAX];
     struct stat about;
     snprintf(path, sizeof path, "%s/out", folder);
-    DIR *LISTED out = fdopendir(open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+    DIR *LISTED out = fdopendir(disk_open_real_folder(AT_FDCWD, path));
     for (const char *name; (name = disk_next(out)) != NULL;)
         if (*name != '.' && fstatat(dirfd(out), name, &about, AT_SYMLINK_NOFOLLOW) == 0 &&
             S_ISREG(about.st_mode) && renameat(dirfd(out), name, bin, name) != 0)

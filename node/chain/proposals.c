@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "node/chain/internal.h"
+#include "proto/base/compare.h"
 
 #define PAGE_LIMIT 20
 #define PAGE_LIMIT_MIN 2 /* it takes two proposals to see their order */
@@ -60,16 +61,10 @@ static void finish_topic(struct ask *ask)
 
 /* --- how long a block takes --- */
 
-static int compare_paces(const void *a, const void *b)
-{
-    const int64_t *x = a, *y = b;
-    return (*x > *y) - (*x < *y);
-}
-
 static void finish_with_pace(struct ask *ask)
 {
     struct ask_proposals *reading = ask->proposals;
-    qsort(reading->paces_us, reading->pace_count, sizeof *reading->paces_us, compare_paces);
+    qsort(reading->paces_us, reading->pace_count, sizeof *reading->paces_us, compare_int64);
     if (reading->pace_count > 0)
         reading->found.block_us = reading->paces_us[(reading->pace_count - 1) / 2];
     finish_topic(ask);

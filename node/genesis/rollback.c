@@ -12,6 +12,7 @@
 #include "node/genesis/output.h"
 #include "node/genesis/text.h"
 #include "node/genesis/update.h"
+#include "proto/base/compare.h"
 
 /* Every sekaid since testnet-9 exports this, whatever its own version is. */
 #define EXPORTED_VERSION "\"v0.1.22.11\""
@@ -26,12 +27,6 @@ static char *read_optional_part(struct state *state, const struct state_part *pa
 {
     size_t size;
     return part ? state_text(state, part, SMALL, &size, fault) : strdup("");
-}
-
-static int compare_times(const void *a, const void *b)
-{
-    uint64_t one = *(const uint64_t *)a, other = *(const uint64_t *)b;
-    return (one > other) - (one < other);
 }
 
 /* Returns the state's rollback_times with `time` added, as a sorted JSON array without duplicates.
@@ -52,7 +47,7 @@ static char *format_rollback_times(struct state *state, uint64_t time, struct fa
         at = end - 1;
     }
     times[count++] = time;
-    qsort(times, count, sizeof *times, compare_times);
+    qsort(times, count, sizeof *times, compare_uint64);
     for (size_t i = 0; i < count; i++)
         if (i == 0 || times[i] != times[i - 1])
             text_append_format(&out, "%s%" PRIu64, i ? "," : "[", times[i]);

@@ -9,6 +9,7 @@
 #include "node/base/json_value.h"
 #include "node/base/node_options.h"
 #include "node/rpc/reply_peers.h"
+#include "proto/base/compare.h"
 
 #define HEIGHTS_MAX 512
 #define COUNT_MS 30000        /* between two requests for the number of peers */
@@ -151,16 +152,10 @@ void witness_take_others(struct agent *agent)
 
 /* --- peers --- */
 
-static int compare_heights(const void *one, const void *other)
-{
-    const uint64_t *a = one, *b = other;
-    return (*a > *b) - (*a < *b);
-}
-
 /* Sorts the heights, and records the one that more than half of them have reached. */
 static void record_majority_height(struct height_report *report, uint64_t *heights, size_t count)
 {
-    qsort(heights, count, sizeof *heights, compare_heights);
+    qsort(heights, count, sizeof *heights, compare_uint64);
     if (count > 0)
         witness_record_height(report, heights[(count - 1) / 2]);
 }

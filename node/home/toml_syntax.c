@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "proto/base/text.h"
 
 #define DEPTH_MAX 64
 #define WORD_MAX 400 /* bytes of a number or a date */
@@ -91,14 +92,9 @@ static void doubt_text(struct parser *parser, const char *what)
 
 /* --- characters --- */
 
-static bool starts_with(const char *text, const char *start)
-{
-    return strncmp(text, start, strlen(start)) == 0;
-}
-
 static bool take_text(struct parser *parser, const char *text)
 {
-    bool is_there = starts_with(parser->at, text);
+    bool is_there = text_starts_with(parser->at, text);
     parser->at += is_there ? strlen(text) : 0;
     return is_there;
 }
@@ -106,7 +102,7 @@ static bool take_text(struct parser *parser, const char *text)
 /* Returns whether a non-breaking space or a typographic mark begins here, as web pages have them. */
 static bool is_typographic(const char *at)
 {
-    return starts_with(at, "\xC2\xA0") || starts_with(at, "\xE2\x80");
+    return text_starts_with(at, "\xC2\xA0") || text_starts_with(at, "\xE2\x80");
 }
 
 /* Refuses the text, and names a character that looks right and is not. */
@@ -150,7 +146,7 @@ static void judge_characters(struct parser *parser)
         json_decref(line);
         for (; length > 0; length--, parser->at++)
             if (iscntrl((unsigned char)*parser->at) && *parser->at != '\t' &&
-                !starts_with(parser->at, "\r\n"))
+                !text_starts_with(parser->at, "\r\n"))
                 doubt_text(parser, "it has a control character");
     }
     parser->at = parser->text;
@@ -177,7 +173,7 @@ static bool read_escape(struct parser *parser, bool is_multiline)
 static bool read_multiline_string(struct parser *parser, const char *marks)
 {
     const char *start = parser->at;
-    while (*parser->at && !starts_with(parser->at, marks))
+    while (*parser->at && !text_starts_with(parser->at, marks))
         if (*parser->at++ == '\\' && *marks == '"' && !read_escape(parser, true))
             return false;
     if (!take_text(parser, marks)) {
@@ -487,7 +483,7 @@ static void read_lines(struct parser *parser)
 enum toml_verdict toml_judge_syntax(const char *text, size_t size, struct fault *why)
 {
     struct parser parser = {.text = text, .at = text, .why = why};
-    if (starts_with(text, "\xFF\xFE") || starts_with(text, "\xFE\xFF")) {
+    if (text_starts_with(text, "\xFF\xFE") || text_starts_with(text, "\xFE\xFF")) {
         (void)refuse_text(&parser, "it is UTF-16; save it as UTF-8");
         return parser.verdict;
     }

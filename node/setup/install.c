@@ -40,8 +40,7 @@ static bool make_folder(const struct host *host, const char *path, const struct 
     bool is_new = mkdirat(parent, name, 0700) == 0;
     if (!is_new && errno == EEXIST)
         return true;
-    int OPENED made =
-        is_new ? openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) : -1;
+    int OPENED made = is_new ? disk_open_real_folder(parent, name) : -1;
     return (made >= 0 && conf_set_rights(made, owner)) ||
            fault_set(fault, "%.200s cannot be made: %s", path, strerror(errno));
 }

@@ -38,6 +38,8 @@ bool text_written(const char *text, size_t size, char *out, size_t *out_size);
     "is damaged: an editor or a transfer has changed its line ends, blanks or encoding; copy it "  \
     "again as it is"
 
+bool text_starts_with(const char *text, const char *start);
+
 bool text_is_utf8(const char *text, size_t size);
 
 /* Returns the number of the first line that is not valid UTF-8, or 0 if all are. */

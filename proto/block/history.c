@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "proto/base/account.h"
+#include "proto/base/compare.h"
 
 #define HALT_BLOCKS 3
 /* A proposer that is down costs about so much. Even on a fast chain a shorter gap is not a halt. */
@@ -122,14 +123,6 @@ bool history_add_commit(struct block_history *history, const struct commit *comm
     return true;
 }
 
-/* Compares two structs for qsort() by their first field: the height of sets and blocks, or the
- * time of votes. */
-static int compare_leading_int64(const void *a, const void *b)
-{
-    const int64_t *x = a, *y = b;
-    return (*x > *y) - (*x < *y);
-}
-
 void history_add_name(struct block_history *history, const uint8_t address[ADDRESS_SIZE],
                       const char *name)
 {
@@ -216,7 +209,7 @@ static void sort_unsettled_blocks(struct block_history *history)
     struct history_block *new = history->blocks + history->settled;
     uint32_t count = history->block_count - history->settled, kept = 0, from = 0;
     if (count > 0)
-        qsort(new, count, sizeof *new, compare_leading_int64);
+        qsort(new, count, sizeof *new, compare_int64);
     for (uint32_t i = 0; i < count; i++) {
         if (kept > 0 && new[kept - 1].height == new[i].height)
             merge_blocks(&new[kept - 1], &new[i]);
@@ -275,7 +268,7 @@ static int64_t median_vote_time_ms(const struct history_block *block, struct wei
                                    uint32_t count)
 {
     int64_t total = 0, sum = 0, made_ms = block->header_ms;
-    qsort(votes, count, sizeof *votes, compare_leading_int64);
+    qsort(votes, count, sizeof *votes, compare_int64);
     for (uint32_t i = 0; i < count; i++)
         total += votes[i].power;
     for (uint32_t i = 0; i < count && sum <= total / 2; i++) {
@@ -347,7 +340,7 @@ bool history_resolve_signers(struct block_history *history, int64_t *lacks, stru
     sort_unsettled_blocks(history);
     assign_validator_names(history);
     if (history->set_count > 0)
-        qsort(history->sets, history->set_count, sizeof *history->sets, compare_leading_int64);
+        qsort(history->sets, history->set_count, sizeof *history->sets, compare_int64);
     history->set_now = 0;
     for (; history->settled < history->block_count; history->settled++) {
         struct history_block *block = &history->blocks[history->settled];
@@ -399,7 +392,7 @@ struct block_times history_measure_block_times(const struct block_history *histo
             gaps[count++] = get_gap_ms(history, i);
     for (bool none = count == 0; none && count + 1 < history->block_count; count++)
         gaps[count] = get_gap_ms(history, count + 1);
-    qsort(gaps, count, sizeof *gaps, compare_leading_int64);
+    qsort(gaps, count, sizeof *gaps, compare_int64);
     uint32_t tenth = count / 10 ? count / 10 : 1;
     uint32_t middle = count > 2 ? count / 2 : 0; /* of two gaps, the longer one can be a halt */
     struct block_times times = {.usual_ms = gaps[middle] > 0 ? gaps[middle] : 1};

@@ -1,4 +1,4 @@
-/* Implements the clock, sorting and allocation helpers of the simulator and the devnet. */
+/* Implements the clock and allocation helpers of the simulator and the devnet. */
 #include "sim/base/common.h"
 
 #include <assert.h>
@@ -11,12 +11,6 @@ int64_t clock_ns(void)
     struct timespec now = {0, 0};
     clock_gettime(CLOCK_MONOTONIC, &now);
     return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
-}
-
-int by_number(const void *a, const void *b)
-{
-    int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-    return (x > y) - (x < y);
 }
 
 void *array_new(size_t count, size_t size)

@@ -1,4 +1,4 @@
-/* Small helpers for all parts of the simulator and the devnet: a clock, sorting and allocation. A
+/* Small helpers for all parts of the simulator and the devnet: a clock and allocation. A
  * failed allocation aborts the program. */
 #ifndef STAGGER_SIM_BASE_COMMON_H
 #define STAGGER_SIM_BASE_COMMON_H
@@ -9,9 +9,6 @@
 
 /* Returns the time of the monotonic clock in nanoseconds. */
 int64_t clock_ns(void);
-
-/* Compares, for qsort(), elements that begin with an int64_t, in ascending order. */
-int by_number(const void *a, const void *b);
 
 /* Allocates a zeroed array of count + 1 elements, which the caller frees. Aborts if memory runs
  * out. */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/base/compare.h"
 #include "sim/base/common.h"
 #include "sim/cosmos/cosmos.h"
 
@@ -345,7 +346,7 @@ static void fill_result(struct cosmos_world *world, struct result *r)
         if (v->waited >= 0)
             waits[count++] = v->waited;
     }
-    qsort(waits, count, sizeof *waits, by_number);
+    qsort(waits, count, sizeof *waits, compare_int64);
     r->makespan_s = count ? (double)(world->time - world->begin) / 1000 : -1;
     if (count)
         r->wait_s = (double)waits[(count - 1) / 2] / 1000;

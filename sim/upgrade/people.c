@@ -10,6 +10,7 @@
  */
 #include <stdlib.h>
 
+#include "proto/base/compare.h"
 #include "sim/upgrade/upgrade.h"
 
 #define HOUR_MS INT64_C(3600000)
@@ -170,7 +171,7 @@ int64_t network_shortest_halt_ms(const struct network *net)
                  fresh.reaction_ms != PEOPLE_NEVER_MS)
             all[i].ms += fresh.reaction_ms;
     }
-    qsort(all, net->members, sizeof *all, by_number);
+    qsort(all, net->members, sizeof *all, compare_int64);
     for (uint32_t i = 0; i < net->members && !network_has_quorum(net, power); i++) {
         power += all[i].power;
         bound = all[i].ms;

@@ -13,6 +13,7 @@
 #include "node/base/quote.h"
 #include "node/command/status_check.h"
 #include "node/command/status_page.h"
+#include "proto/base/text.h"
 #include "tests/support/effort.h"
 #include "tests/node/desk_world.h"
 
@@ -258,11 +259,6 @@ static char *print_to_text(void (*print)(FILE *, const json_t *), const json_t *
     return text;
 }
 
-static bool starts_with(const char *text, const char *start)
-{
-    return strncmp(text, start, strlen(start)) == 0;
-}
-
 static void print_check_line(FILE *out, const json_t *status)
 {
     (void)status_check(out, status);
@@ -272,16 +268,17 @@ static void print_check_line(FILE *out, const json_t *status)
 static void check_verdict(const json_t *status, const char *page)
 {
     char *check = print_to_text(print_check_line, status);
-    assert_consistent(status, starts_with(page, "verdict    "), "the verdict comes first");
+    assert_consistent(status, text_starts_with(page, "verdict    "), "the verdict comes first");
     const char *verdict = page + strlen("verdict    ");
-    bool is_calm = starts_with(verdict, "OK: ") || starts_with(verdict, "NO ALARM: ");
+    bool is_calm = text_starts_with(verdict, "OK: ") || text_starts_with(verdict, "NO ALARM: ");
     assert_consistent(status,
-                      is_calm == starts_with(check, "OK: ") &&
-                          starts_with(verdict, "CRITICAL: ") == starts_with(check, "CRITICAL: "),
+                      is_calm == text_starts_with(check, "OK: ") &&
+                          text_starts_with(verdict, "CRITICAL: ") ==
+                              text_starts_with(check, "CRITICAL: "),
                       "the verdict is not that of --check");
     assert_consistent(status, !is_calm || !strstr(page, "\nto type "), "calm, with a line to type");
     assert_consistent(status,
-                      !starts_with(verdict, "OK: this validator is signing") ||
+                      !text_starts_with(verdict, "OK: this validator is signing") ||
                           (is_json_true(status, "signing") && !is_json_true(status, "still")),
                       "it is called signing, and is not");
     free(check);
@@ -473,7 +470,7 @@ static void node_that_is_down_is_not_called_signing(void **state)
     json_t *status = agent_status(desk_agent);
     char *page = print_to_text(status_page, status);
     assert_true(is_json_true(status, "signing"));
-    assert_true(starts_with(page, "verdict    CRITICAL: its node is down\n"));
+    assert_true(text_starts_with(page, "verdict    CRITICAL: its node is down\n"));
     assert_non_null(strstr(page, "\nstate      in the set, but its node is down\n"));
     assert_null(strstr(page, "signing"));
     free(page);
@@ -493,7 +490,7 @@ static void verdict_has_the_level_of_the_first_problem(void **state)
         json_object_set_new(status, "concerns",
                             json_pack("[{s:s, s:s}]", "level", levels[i][0], "text", "it fails"));
         char *page = print_to_text(status_page, status);
-        assert_true(starts_with(page, levels[i][1]));
+        assert_true(text_starts_with(page, levels[i][1]));
         assert_non_null(strstr(page, levels[i][2]));
         free(page);
     }
