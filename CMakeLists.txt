@@ -135,6 +135,9 @@ elseif(STAGGER_MPI)
 endif()
 
 add_subdirectory(coord)
+# The core is plain C11, and all the rest is for Linux. The value is empty, so that it agrees with
+# a file that has the definition too.
+add_compile_definitions(_GNU_SOURCE=)
 add_subdirectory(proto)
 add_subdirectory(sim)
 add_subdirectory(node)

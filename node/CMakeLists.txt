@@ -588,7 +588,6 @@ add_library(stagger_node STATIC
     "${rule_table}"
     "${word_table}"
 )
-target_compile_definitions(stagger_node PRIVATE _POSIX_C_SOURCE=200809L)
 target_link_libraries(stagger_node
     PUBLIC stagger_proto stagger_coord PkgConfig::CZMQ PkgConfig::JANSSON
     PRIVATE PkgConfig::ARCHIVE PkgConfig::CURL JQ::JQ PkgConfig::LIBCRYPTO PkgConfig::LIBSYSTEMD PkgConfig::MICROHTTPD

@@ -102,7 +102,6 @@ target_include_directories(stagger_proto
     PUBLIC "${PROJECT_SOURCE_DIR}"
     PRIVATE "${generated_dir}"
 )
-target_compile_definitions(stagger_proto PRIVATE _POSIX_C_SOURCE=200809L)
 target_link_libraries(stagger_proto
     PUBLIC stagger_coord
     PRIVATE PkgConfig::PROTOBUF_C PkgConfig::SECP256K1 PkgConfig::LIBCRYPTO PkgConfig::SODIUM PkgConfig::JANSSON PkgConfig::ZLIB

@@ -287,7 +287,6 @@ if(STAGGER_MPI_FOUND)
     target_compile_definitions(stagger_sim PRIVATE STAGGER_MPI)
     target_link_libraries(stagger_sim PRIVATE PkgConfig::OMPI)
 endif()
-target_compile_definitions(stagger_sim PRIVATE _POSIX_C_SOURCE=200809L)
 target_link_libraries(stagger_sim
     PUBLIC stagger_coord
     PRIVATE stagger_proto PkgConfig::CURL PkgConfig::CZMQ PkgConfig::JANSSON PkgConfig::MICROHTTPD PkgConfig::YAJL PkgConfig::YAML PkgConfig::LIBCRYPTO

@@ -118,7 +118,7 @@ endfunction()
 
 function(stagger_compiled target libs)
     target_include_directories(${target} PRIVATE "${PROJECT_SOURCE_DIR}")
-    target_compile_definitions(${target} PRIVATE _POSIX_C_SOURCE=200809L
+    target_compile_definitions(${target} PRIVATE
         "STAGGER_SOURCE_DIR=\"${PROJECT_SOURCE_DIR}\"")
     target_link_libraries(${target} PRIVATE ${libs})
     if(NOT STAGGER_FUZZ)

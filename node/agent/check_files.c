@@ -2,10 +2,6 @@
  * missing or broken shows only at its next start: in a turn, or at an upgrade.
  *
  * A line says FAILED only if no node would start. A file that some nodes do without gets a warning. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* realpath */
-#endif
-
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>

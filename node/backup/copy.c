@@ -1,7 +1,3 @@
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* copy_file_range, SEEK_DATA */
-#endif
-
 #include "node/backup/copy.h"
 
 #include <errno.h>

@@ -1,7 +1,3 @@
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* strverscmp */
-#endif
-
 #include "node/backup/folder.h"
 
 #include <assert.h>

@@ -1,8 +1,4 @@
 /* Builds the replacement of one folder of the node, in the first way for which there is room (restore.h). */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* realpath */
-#endif
-
 #include "node/backup/restore_plan.h"
 
 #include <errno.h>

@@ -1,9 +1,5 @@
 /* Finds where the parts of a backup belong that lie outside of the data (places.h). The node's layout can have changed since the backup, and
  * a part has to go where the node will look for it after the restore. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* realpath */
-#endif
-
 #include "node/backup/restore_plan.h"
 
 #include <fcntl.h>

@@ -1,7 +1,3 @@
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* renameat2 */
-#endif
-
 #include "node/backup/swap_step.h"
 
 #include <assert.h>

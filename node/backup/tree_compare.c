@@ -1,7 +1,3 @@
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* statx */
-#endif
-
 #include "node/backup/tree_compare.h"
 
 #include <fcntl.h>

@@ -1,8 +1,4 @@
 /* Syncs the files of other programs (durable.h). */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* realpath, syncfs */
-#endif
-
 #include "node/base/durable.h"
 
 #include <errno.h>

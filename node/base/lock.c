@@ -1,7 +1,3 @@
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* F_OFD_GETLK */
-#endif
-
 #include "node/base/lock.h"
 
 #include <errno.h>

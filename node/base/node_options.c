@@ -1,7 +1,3 @@
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* environ, realpath */
-#endif
-
 #include "node/base/node_options.h"
 
 #include <ctype.h>

@@ -1,7 +1,3 @@
-#ifndef _DEFAULT_SOURCE
-#define _DEFAULT_SOURCE /* le16toh */
-#endif
-
 #include "node/base/readers.h"
 
 #include <endian.h>

@@ -1,8 +1,4 @@
 /* Reads and writes the parts of owner.json (record_file.h). */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* O_TMPFILE */
-#endif
-
 #include "node/base/record_file.h"
 
 #include <errno.h>

@@ -1,7 +1,3 @@
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* setresuid, getgrouplist, syscall */
-#endif
-
 #include "node/base/rights.h"
 
 #include <assert.h>

@@ -1,9 +1,5 @@
 /* Decides what a thread may copy while it acts as a user but keeps root's right to read (rights.h). The kernel refuses nothing then,
  * and a link of that user's can lead to any file. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* O_PATH */
-#endif
-
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>

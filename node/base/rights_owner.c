@@ -1,8 +1,4 @@
 /* Finds out whose rights a path needs (rights.h). Only a process that can be root asks, since no other has a choice. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* O_PATH */
-#endif
-
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>

@@ -1,7 +1,3 @@
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* O_PATH, CLONE_*, syscall */
-#endif
-
 #include "node/base/sandbox.h"
 
 #include <errno.h>

@@ -1,8 +1,4 @@
 /* Points variables at a version's own folder (version_env.h). */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* environ */
-#endif
-
 #include "node/base/version_env.h"
 
 #include <assert.h>

@@ -1,9 +1,5 @@
 /* Downloads files over http or https, or copies local ones, and verifies their checksums. All
  * calls block. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* memfd_create */
-#endif
-
 #include <curl/curl.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -7,10 +7,6 @@
  *
  * bin/.files lists what came with the binary, with sizes and times. A file that is not in that list,
  * or has changed since, is the operator's. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* renameat2 */
-#endif
-
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>

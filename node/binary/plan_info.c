@@ -1,7 +1,4 @@
 /* Parses the `info` of an upgrade plan, and the addresses and checksums in it (plan_info.h). */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* strcasestr */
-#endif
 #include "node/binary/plan_info.h"
 
 #include <jansson.h>

@@ -1,5 +1,4 @@
 /* Finds and names the records that sekaid's export leaves out (unexported.h). */
-#define _GNU_SOURCE /* memmem */
 #include "node/chain/unexported.h"
 
 #include <string.h>

@@ -1,8 +1,4 @@
 /* Gets the settings of the running agent for `stagger check`, and compares them with its file (check_finding.h). */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* struct ucred */
-#endif
-
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>

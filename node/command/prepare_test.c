@@ -1,8 +1,4 @@
 /* Tries the binary of `stagger upgrade prepare` with its command `version` (prepare.h). */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* MAP_ANONYMOUS */
-#endif
-
 #include <assert.h>
 #include <fcntl.h>
 #include <signal.h>

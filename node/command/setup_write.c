@@ -1,8 +1,4 @@
 /* Writes the files of `stagger setup`, and checks them with the rights of the agent's user. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* memfd_create */
-#endif
-
 #include <assert.h>
 #include <glob.h>
 #include <stdlib.h>

@@ -1,7 +1,4 @@
 /* Reads the list of agents for `stagger watch --agent FILE`. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* strcasestr */
-#endif
 #include "node/command/watch_list.h"
 
 #include <assert.h>

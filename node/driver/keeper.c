@@ -1,8 +1,4 @@
 /* Reads and changes the restart policy of the node's container or unit (keeper.h). */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* strcasestr */
-#endif
-
 #include "node/driver/keeper.h"
 
 #include <assert.h>

@@ -1,7 +1,3 @@
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* fallocate, memrchr */
-#endif
-
 #include "node/driver/node_output.h"
 
 #include <assert.h>

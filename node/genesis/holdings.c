@@ -1,8 +1,4 @@
 /* Scans JSON text for account addresses and amounts of money. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* memmem */
-#endif
-
 #include "node/genesis/holdings.h"
 
 #include <ctype.h>

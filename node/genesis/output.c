@@ -1,9 +1,5 @@
 /* Writes output to a temporary draft through a ring of buffers and a hashing thread, then renames
  * or copies the draft to its destination. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* O_TMPFILE */
-#endif
-
 #include "node/genesis/output.h"
 
 #include <errno.h>

@@ -1,8 +1,4 @@
 /* Starts a chain's binary with a minimal environment, waits for it and reports its errors. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* realpath, pidfd_open */
-#endif
-
 #include "node/genesis/program.h"
 
 #include <assert.h>

@@ -1,8 +1,4 @@
 /* Forks a worker with a temporary folder, and cleans up after it however it ends. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* mkdtemp */
-#endif
-
 #include "node/genesis/scratch.h"
 
 #include <errno.h>

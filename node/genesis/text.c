@@ -1,8 +1,4 @@
 /* Growing strings, and a cursor over canonical JSON text. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* vasprintf */
-#endif
-
 #include "node/genesis/text.h"
 
 #include <stdarg.h>

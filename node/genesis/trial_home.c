@@ -1,9 +1,5 @@
 /* Creates and configures the home of each node of a genesis test, and extracts errors from its
  * log. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* strsep */
-#endif
-
 #include "node/genesis/trial_home.h"
 
 #include <arpa/inet.h>

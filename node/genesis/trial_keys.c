@@ -1,10 +1,6 @@
 /* Rewrites a genesis so that the local test nodes are its validators. Their keys replace those of
  * as many active validators, and all others leave the set. A replaced key or its address is also
  * replaced everywhere else in the state. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* memmem */
-#endif
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

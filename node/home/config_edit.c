@@ -1,7 +1,3 @@
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* realpath */
-#endif
-
 #include "node/home/config_edit.h"
 
 #include <errno.h>

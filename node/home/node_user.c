@@ -1,7 +1,3 @@
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* O_PATH, realpath */
-#endif
-
 #include "node/home/node_user.h"
 
 #include <fcntl.h>

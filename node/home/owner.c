@@ -1,7 +1,3 @@
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* O_PATH, AT_EMPTY_PATH */
-#endif
-
 #include "node/home/owner.h"
 
 #include <fcntl.h>

@@ -1,7 +1,3 @@
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* realpath */
-#endif
-
 #include "node/home/places.h"
 
 #include <assert.h>

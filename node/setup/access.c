@@ -1,8 +1,4 @@
 /* Opens the host's files with the rights of the user who controls their path. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* O_PATH */
-#endif
-
 #include "node/setup/access.h"
 
 #include <fcntl.h>

@@ -1,8 +1,4 @@
 /* Reads, compares and atomically writes the agent's configuration file. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* htole16 */
-#endif
-
 #include "node/setup/conf.h"
 
 #include <assert.h>

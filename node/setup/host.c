@@ -1,8 +1,4 @@
 /* Resolves paths and users on the host or in a --root tree, and merges the discovered nodes. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* O_PATH, syscall, fgetpwent */
-#endif
-
 #include "node/setup/host.h"
 
 #include <errno.h>

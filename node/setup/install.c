@@ -1,8 +1,4 @@
 /* Creates the agent's folders and user, and cosmovisor's folders in the node's home. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* O_PATH, chroot, unshare */
-#endif
-
 #include "node/setup/install.h"
 
 #include <errno.h>

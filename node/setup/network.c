@@ -1,5 +1,4 @@
 /* Queries the node for its chain, and checks that the account owns its validator. */
-#define _GNU_SOURCE /* memmem */
 #include "node/setup/network.h"
 
 #include <stdio.h>

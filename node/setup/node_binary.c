@@ -1,8 +1,4 @@
 /* Compares the node's present binary with the current one in cosmovisor's folders (node_binary.h). */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* O_PATH */
-#endif
-
 #include "node/setup/node_binary.h"
 
 #include <fcntl.h>

@@ -1,8 +1,4 @@
 /* Decides which lines of the node's old unit move to the agent's service, and explains that. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* realpath */
-#endif
-
 #include "node/setup/old_unit.h"
 
 #include <fnmatch.h>

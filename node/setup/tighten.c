@@ -1,8 +1,4 @@
 /* Reviews an existing installation for rights that are wider than needed. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* realpath */
-#endif
-
 #include "node/setup/tighten.h"
 
 #include <stdlib.h>

@@ -1,8 +1,5 @@
 /* Builds and installs the data of an upgrade's attempt, and protects the signing state
  * (attempt.h). */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* realpath */
-#endif
 #include "node/upgrade/attempt.h"
 
 #include <errno.h>

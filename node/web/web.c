@@ -1,7 +1,4 @@
 /* Runs libmicrohttpd in the agent's event loop, accepts connections and bounds their number. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* accept4() */
-#endif
 #include "node/web/web.h"
 
 #include <assert.h>

@@ -1,9 +1,5 @@
 /* Converts the forms in which people have a genesis (a pipe, gzip, UTF-16, a log, RPC replies)
  * to a seekable file of plain JSON. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* O_TMPFILE */
-#endif
-
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>

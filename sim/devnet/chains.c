@@ -1,7 +1,5 @@
 /* Manages the chains of a devnet: its original one, and those that nodes have started from a
  * different genesis. A chain's name is the hash of its genesis, and all zeros for the original. */
-#define _GNU_SOURCE /* flock() */
-
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>

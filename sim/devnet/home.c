@@ -1,6 +1,4 @@
 /* Creates the home directories of a devnet's nodes, and reads their chain.json and config.toml. */
-#define _XOPEN_SOURCE 700 /* symlink(), lstat() */
-
 #include "sim/devnet/home.h"
 
 #include <errno.h>

@@ -1,5 +1,4 @@
 /* Detects the format of a file that describes a network, and passes it to the right reader. */
-#define _GNU_SOURCE /* memmem */
 #include "sim/genesis/network_file.h"
 
 #include <inttypes.h>

@@ -5,7 +5,6 @@
  *     "Rank";"Validator";"Voting power";"%"    titles: a line with a name for power
  *     1;"Binance ""Staking""";1.234.567;6,02   separators: tab, semicolon, bar, comma, wide gap
  */
-#define _GNU_SOURCE /* memmem */
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,5 @@
 /* Finds the rows of a table that are no validators, but add up others: totals, subtotals and
  * statistics. A validator can have a name like theirs, so the numbers have to agree too. */
-#define _GNU_SOURCE /* strcasestr */
 #include <ctype.h>
 #include <math.h>
 #include <stdlib.h>

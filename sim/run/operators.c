@@ -1,6 +1,5 @@
 /* Finds validators by name and by rank, and turns --late, validators that are down and time zones
  * into parts of the configuration. */
-#define _GNU_SOURCE /* strcasestr */
 #include "sim/run/operators.h"
 
 #include <assert.h>

@@ -35,7 +35,7 @@ function(stagger_broken_core)
         stagger_compiled(${part} "PkgConfig::LIBCRYPTO" -DNDEBUG -Wno-unused)
     endforeach()
     add_library(broken_node OBJECT ${node_sources})
-    stagger_compiled(broken_node "PkgConfig::CZMQ;PkgConfig::JANSSON" -O0 -Wno-unused -D_GNU_SOURCE=) # variant.h comes before a file's own
+    stagger_compiled(broken_node "PkgConfig::CZMQ;PkgConfig::JANSSON" -O0 -Wno-unused)
 endfunction()
 
 stagger_broken_core()

@@ -10,10 +10,6 @@
  * The kernel itself reports the calls (seccomp_unotify(2)), so those of all threads and of the C library count, but not those of children.
  * A kill at any other call leaves the same files as a kill at the next one of these.
  */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* tgkill, O_TMPFILE */
-#endif
-
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/filter.h>

@@ -1,9 +1,5 @@
 /* Tests what the agent concludes for an upgrade at a height from a node, a supervisor and a clock that
  * are fakes. The node's home and the agent's folder are real. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* nftw */
-#endif
-
 #include <ftw.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,8 +1,4 @@
 /* What is synced before a switch, a backup or an exchange of the data relies on it. This program's own fsync() notes each call. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* mkdtemp, syncfs */
-#endif
-
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>

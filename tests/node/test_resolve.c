@@ -1,7 +1,5 @@
 /* Tests that a name with several addresses gets each of them in turn (node/gossip/resolve.h). The
  * C library's resolver is replaced by one that answers at once. */
-#define _GNU_SOURCE /* getaddrinfo_a() */
-
 #include "node/gossip/resolve.h"
 
 #include <arpa/inet.h>

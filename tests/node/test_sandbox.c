@@ -1,9 +1,5 @@
 /* What a process in the sandbox can and cannot do, with each version of Landlock up to this kernel's. Every file, socket and process that it
  * tries is the test's own, and each try is first shown to work outside. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* mkdtemp, syscall */
-#endif
-
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <setjmp.h>

@@ -1,8 +1,4 @@
 /* Whose change of the remote signer's line it was: the operator's, or that of a version as it started. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* mkdtemp */
-#endif
-
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

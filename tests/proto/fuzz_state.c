@@ -1,9 +1,5 @@
 /* Fuzzes the reader of exported states: any input that it accepts yields canonical JSON, which
  * it reads back unchanged. */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE /* memfd_create */
-#endif
-
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>

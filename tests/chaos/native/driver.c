@@ -2,8 +2,6 @@
  *
  * All processes of a story share one processor. If the driver finds every thread asleep and was not interrupted while it checked,
  * nothing is in flight between them. */
-#define _GNU_SOURCE
-
 #include <fcntl.h>
 #include <poll.h>
 #include <sched.h>

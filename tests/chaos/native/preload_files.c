@@ -2,8 +2,6 @@
  * there, it also kills the program under test in the middle of its work on folders, when the harness asks for that.
  * And it reports what is synced, so that a power cut can lose the rest (host/page_cache.py). */
 #undef _FORTIFY_SOURCE
-#define _GNU_SOURCE
-
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -2,8 +2,6 @@
  * (machine/roots.py). So on such a host, /proc lists only the processes that have the same root, and no devnet. They also share
  * the loopback, on which connections across a link that is cut (networks/links.py) are refused here. */
 #undef _FORTIFY_SOURCE
-#define _GNU_SOURCE
-
 #include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>

@@ -1,7 +1,5 @@
 /* Keeps the programs of a story from handing memory back to the system, which they do to stay small. No story judges their size, and
  * mapping the same pages again and again would be a tenth of its cost. Outside of a story it changes nothing. */
-#define _GNU_SOURCE
-
 #include <dlfcn.h>
 #include <malloc.h>
 #include <stdbool.h>

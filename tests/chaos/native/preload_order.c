@@ -1,8 +1,6 @@
 /* Lets only the thread with the baton run (clock.h), so that the kernel's scheduler decides nothing. A thread loses the baton by blocking,
  * and waits for it when it begins or wakes up. preload_time.c does the same for waits with a timeout. Without a seed it changes nothing. */
 #undef _FORTIFY_SOURCE
-#define _GNU_SOURCE
-
 #include <dlfcn.h>
 #include <errno.h>
 #include <pthread.h>

@@ -1,7 +1,5 @@
 /* Gives each new session the priority of the harness, which is process 1. Linux schedules each session separately and at the normal priority,
  * so a dozen agents and nodes on the clock would otherwise take the processor from tests that run in real time. */
-#define _GNU_SOURCE
-
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>

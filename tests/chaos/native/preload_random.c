@@ -1,7 +1,5 @@
 /* Gives the processes of a story random bytes that its seed fixes (clock.h). Outside of a story it changes nothing. */
 #undef _FORTIFY_SOURCE
-#define _GNU_SOURCE
-
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>

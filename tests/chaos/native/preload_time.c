@@ -1,7 +1,5 @@
 /* Replaces the C library's clocks and waits with the clock of a story (clock.h). Outside of a story it changes nothing. */
 #undef _FORTIFY_SOURCE
-#define _GNU_SOURCE
-
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -9,8 +9,6 @@
  *     exit STATUS     exits
  *
  * It reports "!term" for SIGTERM and SIGINT, and "!ended STATUS" when the child has exited. */
-#define _GNU_SOURCE
-
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
