@@ -17,9 +17,9 @@ static int64_t compute_span_ms(const struct alarm_facts *facts, int64_t blocks, 
     return ms > least_ms ? ms : least_ms;
 }
 
-/* Returns whether the chain idles, and its next empty block is not overdue. A header has the time of
- * the votes for the block before it, so an empty block is one interval old when it is made. A node
- * without peers would not see that block. */
+/* Returns whether the chain idles, and its next empty block is not overdue. A header has the time
+ * of the votes for the block before it, so an empty block is one interval old when it is made. A
+ * node without peers would not see that block. */
 static bool is_within_idle_gap(const struct alarm_facts *facts)
 {
     return facts->block_ms / (facts->is_dated_by_header ? 2 : 1) < facts->idle_ms &&

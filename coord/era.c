@@ -49,8 +49,9 @@ uint64_t era_take_signs(struct era_watch *watch, uint64_t era, const struct era_
     return is_due && is_later_upgrade(era, signs->asked) ? signs->asked : 0;
 }
 
-/* The version has risen somewhere after the previous header. If the era has begun in that range, it is
- * the same upgrade. So a header's height has to be stored once it is beyond the era's beginning. */
+/* The version has risen somewhere after the previous header. If the era has begun in that range, it
+ * is the same upgrade. So a header's height has to be stored once it is beyond the era's
+ * beginning. */
 uint64_t era_take_header(struct era_watch *watch, uint64_t era, uint64_t height,
                          uint64_t app_version)
 {

@@ -5,13 +5,15 @@
  *                 upgrade at 500       upgrade at 900
  *
  * An era is named by the height or the time of the upgrade that has begun it. A version is known by
- * a fingerprint, so a folder or a tag that gets a different binary is a new version, and a copy is not.
+ * a fingerprint, so a folder or a tag that gets a different binary is a new version, and a copy is
+ * not.
  *
  *   E1 a version belongs to the era in which it has followed the chain on this host. One that has
  *      never done so fits any era.
  *   E2 an era has ended once a different version has followed the chain in a later one.
- *   E3 if one of its own versions does so, the chain has skipped the upgrade, and the era continues.
- *      If the upgrade is known to be executed, that version has contained the next one, and moves on alone.
+ *   E3 if one of its own versions does so, the chain has skipped the upgrade, and the era
+ *      continues. If the upgrade is known to be executed, that version has contained the next one,
+ *      and moves on alone.
  *   E4 an upgrade is installed again only if the node's data have returned to before it.
  *   E5 an upgrade begins one era, whichever of its signs comes first. One from before this host's
  *      first look at the chain begins none. */
@@ -39,7 +41,8 @@ struct era_watch {
     bool has_changed;             /* since the caller has stored it and cleared this */
 };
 
-/* What shows an upgrade without a plan of the chain. A height of 0 means that there is no such sign. */
+/* What shows an upgrade without a plan of the chain. A height of 0 means that there is no such
+ * sign. */
 struct era_signs {
     uint64_t head;      /* of the chain */
     uint64_t switching; /* the agent installs the version for this height */
@@ -70,7 +73,8 @@ struct era_versions {
  * fingerprint of 0 stands for a version that the agent cannot identify. */
 bool era_note_version(struct era_versions *versions, uint64_t fingerprint, uint64_t era);
 
-/* Gives a version that is listed as `earlier` a new fingerprint, and returns whether there is one. */
+/* Gives a version that is listed as `earlier` a new fingerprint, and returns whether there is
+ * one. */
 bool era_rename_version(struct era_versions *versions, uint64_t earlier, uint64_t fingerprint);
 
 bool era_knows_version(const struct era_versions *versions, uint64_t fingerprint);
@@ -92,8 +96,8 @@ struct era_sight {
     int64_t written_ns; /* its upgrade-info.json, which stays for good */
 };
 
-/* Returns whether the node has halted for that upgrade again (E4). `past_ns` is the caller's note of
- * the upgrade-info.json with which the node was last seen past it, and is brought up to date. */
+/* Returns whether the node has halted for that upgrade again (E4). `past_ns` is the caller's note
+ * of the upgrade-info.json with which the node was last seen past it, and is brought up to date. */
 bool era_is_upgrade_repeated(int64_t *past_ns, const struct era_sight *sight);
 
 #endif

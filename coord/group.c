@@ -76,7 +76,8 @@ void group_see_chain(struct group_watch *group, struct height known, struct inst
     group->top = top;
 }
 
-/* On a chain that makes few blocks, a node that is cut off would stay within LAG_BLOCKS for long. */
+/* On a chain that makes few blocks, a node that is cut off would stay within LAG_BLOCKS for
+ * long. */
 static enum group_health judge_health(const struct group_watch *group,
                                       const struct group_look *look)
 {
@@ -92,8 +93,8 @@ static bool spans_trial(const struct group_watch *group, const struct group_memb
     return instant_since(member->look.asked, since) >= group->terms.trial_ms;
 }
 
-/* Notes the fall that a request has to heed. One that comes long after the member was steady does not
- * count, or a node that keeps crashing would hold up every version. */
+/* Notes the fall that a request has to heed. One that comes long after the member was steady does
+ * not count, or a node that keeps crashing would hold up every version. */
 static void note_fall(const struct group_watch *group, struct group_member *member)
 {
     if (member->fell.ms == 0)
@@ -296,7 +297,8 @@ static bool name_obstacle(struct group_answer *answer, enum group_reason reason,
     return true;
 }
 
-/* The agent's own node is among those that are compared: the others see its clock, not the agent's. */
+/* The agent's own node is among those that are compared: the others see its clock, not the
+ * agent's. */
 static bool find_odd_clock(const struct group_watch *group, const struct group_request *request,
                            struct group_answer *answer)
 {

@@ -51,7 +51,8 @@ struct group_look {
     bool is_new_node;    /* a different node answered last time */
 };
 
-/* A member's port has closed, it has answered, and its port has closed again before it was steady. */
+/* A member's port has closed, it has answered, and its port has closed again before it was
+ * steady. */
 struct group_relapse {
     struct instant began;   /* the first of the two; 0: there was no relapse */
     struct instant doubted; /* since when it had not been steady */
@@ -127,7 +128,8 @@ struct group_request {
      * unhealthy node only if it was asked for since. Earlier releases keep no order. */
     bool keeps_order;
     struct instant mute_since;
-    /* A member was seen to give this version up, perhaps by an earlier agent. That lasts until the operator asks again. */
+    /* A member was seen to give this version up, perhaps by an earlier agent. That lasts until the
+     * operator asks again. */
     bool is_held_back;
     uint32_t held_back_by;
 };

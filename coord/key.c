@@ -1,8 +1,8 @@
 /* Decides whether the validator's key signs elsewhere; key.h has the rules. */
 #include "coord/key.h"
 
-/* Returns whether the signature was made before the node's latest start, and above its state then. That stays visible after the node has
- * begun to sign. */
+/* Returns whether the signature was made before the node's latest start, and above its state then.
+ * That stays visible after the node has begun to sign. */
 static bool is_from_before_start(const struct key_own *own, struct key_signature signature)
 {
     return signature.time.ms < own->started.ms &&
@@ -50,7 +50,8 @@ int64_t key_measure_doubt_ms(const struct key_sight *sight, int64_t since_ms, in
     return sight->is_signing_now ? now_ms - since_ms : -1;
 }
 
-/* The node's own last vote can be seen until the first wait ends, so only a second whole wait proves more. */
+/* The node's own last vote can be seen until the first wait ends, so only a second whole wait
+ * proves more. */
 bool key_keeps_signing(const struct key_sight *sight, int64_t since_ms)
 {
     return sight->is_signing_now && sight->signed_ms - since_ms > 2 * KEY_FIRST_WAIT_MS;

@@ -1,17 +1,22 @@
-/* Does the validator's key sign on a different host? Two nodes with one key cost the validator its stake, and it can never return. These
- * rules give start_decide() (start.h) its facts for the invariant `one-signer`. key_history.h applies them to each signature.
+/* Does the validator's key sign on a different host? Two nodes with one key cost the validator its
+ * stake, and it can never return. These rules give start_decide() (start.h) its facts for the
+ * invariant `one-signer`. key_history.h applies them to each signature.
  *
- * A node writes its signing state before it sends a signature. So a signature in a block that is above that state was made elsewhere:
+ * A node writes its signing state before it sends a signature. So a signature in a block that is
+ * above that state was made elsewhere:
  *
  *     blocks          101  102  103  104  105  106
  *     this key         x    x    .    .    x    x         105 and 106 are foreign
  *     signing state         ^
  *
- *   K1 what was seen stays until the operator acts. Silence starts nothing, since a spare that only restarts is silent too.
- *   K2 the operator's word counts after KEY_QUIET_BLOCKS without that signature. If no blocks can be seen, it needs force.
+ *   K1 what was seen stays until the operator acts. Silence starts nothing, since a spare that only
+ *      restarts is silent too.
+ *   K2 the operator's word counts after KEY_QUIET_BLOCKS without that signature. If no blocks can
+ *      be seen, it needs force.
  *   K3 without evidence the node starts, after a short wait for the nodes that could have some.
- *   K4 a key that keeps signing needs no start, on this host or a different one. If no signing state shows which, each new signature
- *      begins that wait again. In the end the start is barred until the operator acts, and no node is stopped.
+ *   K4 a key that keeps signing needs no start, on this host or a different one. If no signing
+ *      state shows which, each new signature begins that wait again. In the end the start is barred
+ *      until the operator acts, and no node is stopped.
  */
 #ifndef STAGGER_COORD_KEY_H
 #define STAGGER_COORD_KEY_H
@@ -31,18 +36,20 @@ struct key_signature {
 
 /* What this node can have signed. Read it after the signature. */
 struct key_own {
-    /* False if no file shows how far the node has come: it is unreadable, unused, or was replaced. */
+    /* False if no file shows how far the node has come: it is unreadable, unused, or was
+     * replaced. */
     bool is_state_known;
     struct signing_point state;
-    /* It was written since the host's boot. Otherwise a power cut might have taken the last height from it: a node syncs the file, but
-     * not its new name. */
+    /* It was written since the host's boot. Otherwise a power cut might have taken the last height
+     * from it: a node syncs the file, but not its new name. */
     bool is_state_exact;
     uint64_t voting_at;        /* the height on which the running node votes; 0: none */
     bool is_down;              /* for certain, or it catches up and does not vote, */
     struct instant down_since; /* and since this time at the latest */
-    struct instant
-        settled_until; /* the operator or a restart of the network has settled all earlier signatures */
-    /* A start of the node, and the state then; the time is 0 for none. The agent has the notes of key_history.h in their place. */
+    /* the operator or a restart of the network has settled all earlier signatures */
+    struct instant settled_until;
+    /* A start of the node, and the state then; the time is 0 for none. The agent has the notes of
+     * key_history.h in their place. */
     struct instant started;
     struct signing_point state_at_start;
 };
@@ -60,18 +67,21 @@ struct key_sight {
     bool has_twin;        /* a member of the group runs with this key */
     bool sees_new_blocks; /* the chain moves, */
     uint32_t quiet;       /* and so many of its latest blocks have no foreign signature */
-    int64_t
-        signed_ms; /* when the key was last seen in a new block, by a clock that never steps; 0: never */
+    /* when the key was last seen in a new block, by a clock that never steps; 0: never */
+    int64_t signed_ms;
 };
 
-/* Returns whether a start has to wait for evidence. It has waited for `waited_ms`. `doubt_ms` is for how long the key's latest signatures
- * could be anyone's, or negative: a host on which the agent has not seen the node run can be a copy whose original has signed nothing new
- * yet, and without a signing state only the next blocks tell. */
+/* Returns whether a start has to wait for evidence. It has waited for `waited_ms`. `doubt_ms` is
+ * for how long the key's latest signatures could be anyone's, or negative: a host on which the
+ * agent has not seen the node run can be a copy whose original has signed nothing new yet, and
+ * without a signing state only the next blocks tell. */
 bool key_delays_start(const struct key_sight *sight, int64_t waited_ms, int64_t doubt_ms);
 
-/* Returns the `doubt_ms` of a start that has waited from `since_ms` until `now_ms`, if no signing state shows what the node has signed. */
+/* Returns the `doubt_ms` of a start that has waited from `since_ms` until `now_ms`, if no signing
+ * state shows what the node has signed. */
 int64_t key_measure_doubt_ms(const struct key_sight *sight, int64_t since_ms, int64_t now_ms);
-/* Returns whether the key has kept signing for so long after `since_ms` that such a start is barred (K4). */
+/* Returns whether the key has kept signing for so long after `since_ms` that such a start is barred
+ * (K4). */
 bool key_keeps_signing(const struct key_sight *sight, int64_t since_ms);
 
 enum key_release {
@@ -81,7 +91,8 @@ enum key_release {
     KEY_NEEDS_FORCE,
 };
 
-/* Decides whether the operator's word lets the node start again, after its key has signed elsewhere. */
+/* Decides whether the operator's word lets the node start again, after its key has signed
+ * elsewhere. */
 enum key_release key_judge_release(const struct key_sight *sight, bool is_forced);
 
 #endif

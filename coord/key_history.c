@@ -1,4 +1,5 @@
-/* Judges the signatures of the validator's key by the history of its signing state; key_history.h has the rules. */
+/* Judges the signatures of the validator's key by the history of its signing state; key_history.h
+ * has the rules. */
 #include "coord/key_history.h"
 
 #include <assert.h>
@@ -51,7 +52,8 @@ bool key_knows_state(const struct key_history *history)
     return latest->has_file && !history->is_file_unused && !is_replaced && !might_sign_unseen;
 }
 
-/* A clock that is behind the chain's would make the node's last signatures look later than its exit. */
+/* A clock that is behind the chain's would make the node's last signatures look later than its
+ * exit. */
 struct instant key_find_idle_since(const struct key_history *history)
 {
     int64_t offset_ms = get_clock_offset_ms(&history->latest);
@@ -80,7 +82,8 @@ static bool is_above_present_state(const struct key_history *history, const stru
 
 /* --- the notes --- */
 
-/* Returns whether the signature is above the note, and dated before its end by a clock with this offset. */
+/* Returns whether the signature is above the note, and dated before its end by a clock with this
+ * offset. */
 static bool contradicts_note(const struct key_note *note, struct key_signature signature,
                              int64_t offset_ms)
 {
@@ -130,7 +133,8 @@ static void remove_note(struct key_history *history, uint32_t at)
             (history->note_count - at) * sizeof *history->notes);
 }
 
-/* Returns the note that has lasted for the least time, and the latest of those. A spare needs time to take over. */
+/* Returns the note that has lasted for the least time, and the latest of those. A spare needs time
+ * to take over. */
 static uint32_t find_shortest_note(const struct key_history *history)
 {
     uint32_t shortest = 0;
@@ -142,7 +146,8 @@ static uint32_t find_shortest_note(const struct key_history *history)
     return shortest;
 }
 
-/* Dates the notes by the clock as it is now if that has stepped back, and removes those whose blocks the node has long passed. */
+/* Dates the notes by the clock as it is now if that has stepped back, and removes those whose
+ * blocks the node has long passed. */
 static void age_notes(struct key_history *history)
 {
     const struct key_reading *latest = &history->latest;
@@ -217,7 +222,8 @@ bool key_is_in_question(const struct key_history *history, struct key_signature 
            might_contradict_a_note(history, signature);
 }
 
-/* Returns the vote that can be spared best. A note needs the earliest votes that contradict it, and the present state only the highest. */
+/* Returns the vote that can be spared best. A note needs the earliest votes that contradict it, and
+ * the present state only the highest. */
 static uint32_t find_spare_vote(const struct key_history *history)
 {
     for (uint32_t i = 0; i < history->vote_count; i++)
@@ -289,13 +295,14 @@ static bool is_raised_by_another(const struct key_reading *before, const struct 
     bool answers = now->node == KEY_NODE_SYNCING || now->node == KEY_NODE_VOTING;
     bool is_busy = now->node == KEY_NODE_SILENT && now->is_running;
     bool has_voted = (now->node == KEY_NODE_VOTING || is_busy) && before->node != KEY_NODE_DOWN;
-    bool can_compare =
-        before->at_ms != 0 || now->node == KEY_NODE_DOWN; /* a loaded note is of a node that ran */
+    /* a loaded note is of a node that ran */
+    bool can_compare = before->at_ms != 0 || now->node == KEY_NODE_DOWN;
     return (answers && now->file.height > now->height + 1) ||
            (can_compare && signing_is_lower(before->file, now->file) && !has_voted);
 }
 
-/* Returns whether the key signs the node's latest blocks, while the file stays far below them (H4). */
+/* Returns whether the key signs the node's latest blocks, while the file stays far below them
+ * (H4). */
 static bool does_file_stand_still(const struct key_history *history)
 {
     const struct key_reading *latest = &history->latest;

@@ -82,8 +82,9 @@ static bool is_third_version(const struct life *life, const struct life_sight *s
            !is_target_previous(sight) && strcmp(sight->target, life->version) != 0;
 }
 
-/* Returns whether the version that runs becomes the previous one, although its trial has not ended. A rollback beyond it would not
- * help if it was only restarted, has fixed a stuck node, or works and is what the chain's plan asks for. */
+/* Returns whether the version that runs becomes the previous one, although its trial has not ended.
+ * A rollback beyond it would not help if it was only restarted, has fixed a stuck node, or works
+ * and is what the chain's plan asks for. */
 static bool is_superseded(const struct life *life, const struct life_sight *sight)
 {
     return is_third_version(life, sight) &&
@@ -91,9 +92,9 @@ static bool is_superseded(const struct life *life, const struct life_sight *sigh
             (sight->is_planned && sight->works));
 }
 
-/* Returns whether the turn replaces a version on trial that does not sign, and only the operator's commands know the names of
- * versions. The target can then be the previous version, which must get its own data. In a halted chain no one signs, and an older
- * WAL would do harm. */
+/* Returns whether the turn replaces a version on trial that does not sign, and only the operator's
+ * commands know the names of versions. The target can then be the previous version, which must get
+ * its own data. In a halted chain no one signs, and an older WAL would do harm. */
 static bool replaces_silent_version(const struct life *life, const struct life_sight *sight)
 {
     return is_third_version(life, sight) && !*sight->previous && !sight->works && *sight->backup &&
@@ -289,8 +290,8 @@ enum life_undo life_judge_undo(const struct life *life, const struct life_sight 
 
 /* --- the way back --- */
 
-/* Returns the way back from the version on trial. Where the driver cannot name the previous one, it is what the earlier way back has
- * left running. */
+/* Returns the way back from the version on trial. Where the driver cannot name the previous one, it
+ * is what the earlier way back has left running. */
 static struct way_back describe_way_back(const struct life *life, const struct life_sight *sight,
                                          enum way_back_stage stage)
 {
@@ -344,7 +345,8 @@ static void keep_own_version(struct life *life, const struct life_sight *sight)
     note_seen(life, sight);
 }
 
-/* Notes that the patch on trial is undone. A rollback gives up what is installed, unless that is the previous version already. */
+/* Notes that the patch on trial is undone. A rollback gives up what is installed, unless that is
+ * the previous version already. */
 static void give_up_trial(struct life *life, const struct life_sight *sight)
 {
     assert(life->stage == LIFE_ON_TRIAL);
@@ -408,7 +410,8 @@ static void name_version(struct life *life, const struct life_sight *sight)
         life->seen = (struct life_seen){.content = 0};
 }
 
-/* The operator's commands lead back to the version of a switch only once they have installed a different one. */
+/* The operator's commands lead back to the version of a switch only once they have installed a
+ * different one. */
 static void note_installed(struct life *life, const struct life_sight *sight)
 {
     assert(life->stage == LIFE_ON_TRIAL);
@@ -433,8 +436,8 @@ static void note_upgrade(struct life *life, const struct life_sight *sight)
     life->fingerprint = 0;
 }
 
-/* Notes that the upgrade's version is to be installed, or installed again. If that has changed, the operator has brought it after
- * the one that he has named, which is forgotten. */
+/* Notes that the upgrade's version is to be installed, or installed again. If that has changed, the
+ * operator has brought it after the one that he has named, which is forgotten. */
 static void begin_switch(struct life *life, const struct life_sight *sight)
 {
     uint64_t fingerprint = sight->upgrade.fingerprint;
@@ -592,7 +595,8 @@ bool life_begins_change(const struct life *life, enum life_event event)
     return event == LIFE_STOP_FOR_SUCCESSOR || (life->stage == LIFE_PROVEN && asks_for_change);
 }
 
-/* Returns whether the agent itself changes the version, or has found an upgrade's. A plain restart does not. */
+/* Returns whether the agent itself changes the version, or has found an upgrade's. A plain restart
+ * does not. */
 static bool replaces_version(const struct life *life, const struct life_sight *sight,
                              const struct life_row *row)
 {
@@ -613,8 +617,8 @@ void life_take_event(struct life *life, const struct life_sight *sight, enum lif
         row.next != life->stage && (row.next == LIFE_PROVEN || row.next == LIFE_RETURNING);
     if (life_begins_change(life, event))
         life->has_started = false;
-    if (row.step == STEP_REINIT &&
-        *sight->installed) /* such a driver keeps an upgrade's version as the previous one */
+    /* such a driver keeps an upgrade's version as the previous one */
+    if (row.step == STEP_REINIT && *sight->installed)
         life->has_switched = false;
     if (replaces_version(life, sight, &row))
         life->seen.content = 0;

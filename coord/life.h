@@ -8,16 +8,20 @@
  *      |  +------------------------------------+---------------------+
  *      +-- it works -- FINAL <-- an upgrade's height comes, in any stage
  *
- * A life_judge_*() function turns what is asked for or seen into an event. The table has the next stage for that event, and the step
- * that the driver runs. The owner of the node (owner.h) runs that step and no other. The caller then passes the event to
- * life_take_event(), and stores the record before the step begins.
+ * A life_judge_*() function turns what is asked for or seen into an event. The table has the next
+ * stage for that event, and the step that the driver runs. The owner of the node (owner.h) runs
+ * that step and no other. The caller then passes the event to life_take_event(), and stores the
+ * record before the step begins.
  *
- * Example: a turn asks for a START after a kill of the agent, but its version was given up before. The table answers with RESTORE.
+ * Example: a turn asks for a START after a kill of the agent, but its version was given up before.
+ * The table answers with RESTORE.
  *
  *   L1 a turn's START does not start a version that is returning.
  *   L2 no rollback leads back over a switch at a height.
- *   L3 a switch that has stopped the node owes it an installation and a start, however often the agent is killed.
- *   L4 an upgrade gets one backup: a later one could hold data that its version has touched, and push the first one out.
+ *   L3 a switch that has stopped the node owes it an installation and a start, however often the
+ *      agent is killed.
+ *   L4 an upgrade gets one backup: a later one could hold data that its version has touched, and
+ *      push the first one out.
  *
  * Nothing here reads a clock or a file. */
 #ifndef STAGGER_COORD_LIFE_H
@@ -55,14 +59,16 @@ struct way_back {
     bool is_by_hand; /* a person has installed the patch, outside a turn */
 };
 
-/* The proven version, as it was last seen to run. Of a version on trial it has the name with which that was last started. */
+/* The proven version, as it was last seen to run. Of a version on trial it has the name with which
+ * that was last started. */
 struct life_seen {
     char name[REQUEST_VERSION_MAX];
     uint64_t content; /* 0: it has not been seen since the agent has installed it */
     uint64_t era;     /* in which it was first seen */
 };
 
-/* The record. It outlasts turns, maintenances and the agent. All zero is a node that the agent has never changed. */
+/* The record. It outlasts turns, maintenances and the agent. All zero is a node that the agent has
+ * never changed. */
 struct life {
     enum life_stage stage;
     char version[REQUEST_VERSION_MAX]; /* "": a restart, or the upgrade's own version */
@@ -71,8 +77,8 @@ struct life {
     bool has_switched; /* the latest version that the agent knows of was installed at a height */
     struct way_back way_back;
     struct life_seen seen;
-    uint64_t
-        replaced_content; /* that of the proven version, while a turn's version takes its place */
+    /* that of the proven version, while a turn's version takes its place */
+    uint64_t replaced_content;
     /* The latest upgrade at a height that the node has needed. */
     struct height_plan upgrade;
     bool is_upgraded;          /* a version is installed for it, or the node has passed it */
@@ -97,7 +103,8 @@ struct life_sight {
     bool has_restore_command;
     bool is_version_of_switch; /* the record's version is the one of the latest switch */
     struct life_upgrade upgrade;
-    /* Only the judges of requests and of a rest read the following, and their events. For the others it can be zero. */
+    /* Only the judges of requests and of a rest read the following, and their events. For the
+     * others it can be zero. */
     const char *backup; /* of the previous version's data */
     /* A driver can have several names for one version, so it answers these two. */
     bool is_previous_installed, is_version_installed;
@@ -123,7 +130,8 @@ enum life_event {
     LIFE_STOP_FOR_WORK,
     LIFE_STOP_FOR_CHANGE,
     LIFE_STOP_FOR_SUCCESSOR, /* the version on trial becomes the previous one */
-    LIFE_STOP_FOR_REPLACEMENT, /* a further version takes its place, and its predecessor stays the previous one */
+    /* a further version takes its place, and its predecessor stays the previous one */
+    LIFE_STOP_FOR_REPLACEMENT,
     LIFE_INSTALL,
     LIFE_INSTALL_ON_OLDER_DATA,
     LIFE_TAKE_WAY_BACK, /* with its data */
@@ -197,7 +205,8 @@ struct life_row {
 /* The table. It ends with a row for LIFE_NO_EVENT, which changes nothing. */
 extern const struct life_row life_table[];
 
-/* Returns the row for this event, which must be possible in this stage. Its `next` is a real stage. */
+/* Returns the row for this event, which must be possible in this stage. Its `next` is a real
+ * stage. */
 struct life_row life_find_row(enum life_stage stage, enum life_event event);
 
 /* Returns what it means that a turn asks for this step. */
@@ -212,11 +221,12 @@ enum life_undo life_judge_undo(const struct life *life, const struct life_sight 
 /* Returns what has happened while no step was in progress. */
 enum life_event life_judge_rest(const struct life *life, const struct life_sight *sight);
 
-/* Moves the record to the event's next stage. For an event that takes the way back, `sight` has that as the previous version. */
+/* Moves the record to the event's next stage. For an event that takes the way back, `sight` has
+ * that as the previous version. */
 void life_take_event(struct life *life, const struct life_sight *sight, enum life_event event);
 
-/* Notes the operator's latest request for a turn, and returns whether that has changed the record. One for a further version takes
- * back a `stagger rollback`. */
+/* Notes the operator's latest request for a turn, and returns whether that has changed the record.
+ * One for a further version takes back a `stagger rollback`. */
 bool life_note_request(struct life *life, bool takes_way_back, bool has_target, bool wants_return);
 
 /* Returns whether a turn's change has begun, and has neither passed nor been undone. */
@@ -242,7 +252,8 @@ static inline bool life_owes_install(const struct life *life)
     return life->stage == LIFE_FINAL && life->owed != STEP_NONE;
 }
 
-/* Returns whether what the change has saved of the previous version stays, even if the node is stopped again (L4). */
+/* Returns whether what the change has saved of the previous version stays, even if the node is
+ * stopped again (L4). */
 static inline bool life_keeps_copies(const struct life *life)
 {
     return life_keeps_previous(life) || (life->stage == LIFE_FINAL && life->owed == STEP_REINIT);
@@ -260,8 +271,9 @@ static inline bool life_takes_way_back(enum life_event event)
 /* Returns whether the event begins a change, which gets a budget of its own. */
 bool life_begins_change(const struct life *life, enum life_event event);
 
-/* Returns whether the change installs a different version, and is not only a restart. Where the agent cannot see what is installed,
- * a named version counts as different. With a restore command any change does, except after a switch at a height. */
+/* Returns whether the change installs a different version, and is not only a restart. Where the
+ * agent cannot see what is installed, a named version counts as different. With a restore command
+ * any change does, except after a switch at a height. */
 bool life_has_other_version(const struct life *life, const struct life_sight *sight);
 /* Returns whether a version is on trial, and not a restart that the restore command could undo. */
 bool life_is_patch_on_trial(const struct life *life, const struct life_sight *sight);
@@ -272,9 +284,11 @@ bool life_returns_in_place(const struct life *life);
 /* Returns whether the turn is the one that `stagger rollback` has asked for after a trial. */
 bool life_is_way_back_queued(const struct life *life, const char *target, bool is_reboot);
 
-/* Returns whether installing the target needs no backup, since that of the trial in progress stays good. */
+/* Returns whether installing the target needs no backup, since that of the trial in progress stays
+ * good. */
 bool life_keeps_backup(const struct life *life, const struct life_sight *sight);
-/* Returns whether the target would get the data from before the version on trial, which is given up for it. */
+/* Returns whether the target would get the data from before the version on trial, which is given up
+ * for it. */
 bool life_restores_before(const struct life *life, const struct life_sight *sight);
 
 #endif

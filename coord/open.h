@@ -9,9 +9,10 @@
  *         |  stop is      |  the last     |  margin       |  commits are  |  who signed none of
  *         |  given        |  signatures   |               |  counted      |  them is away
  *
- * Worked example: the Hub, blocks of 5.9 s. q = 1, so an epoch has 4 blocks. 180 validators hold T = 1,000, nobody
- * is silent, the cap is 100. The list begins with 60, 31, 12 and 2: 60 and 31 fit, 60 + 31 + 12 is above the cap,
- * and there the draw ends. At E + 4 the first of them is silent, the second did not want to go: 60 are away, 40 left.
+ * Worked example: the Hub, blocks of 5.9 s. q = 1, so an epoch has 4 blocks. 180 validators hold T
+ * = 1,000, nobody is silent, the cap is 100. The list begins with 60, 31, 12 and 2: 60 and 31 fit,
+ * 60 + 31 + 12 is above the cap, and there the draw ends. At E + 4 the first of them is silent, the
+ * second did not want to go: 60 are away, 40 left.
  *
  * An agent keeps the current boundary and the previous one. At each boundary it calls:
  *

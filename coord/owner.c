@@ -166,7 +166,8 @@ static enum owner_reason get_reason(enum owner_cause cause)
     return reasons[cause];
 }
 
-/* Begins the change that this part has asked for. A turn gets the step that the life of its version has for that. */
+/* Begins the change that this part has asked for. A turn gets the step that the life of its version
+ * has for that. */
 static struct owner_action begin_change(struct owner_record *record,
                                         const struct owner_sight *sight, enum owner_cause cause)
 {
@@ -195,8 +196,9 @@ static struct owner_action begin_restart(struct owner_record *record,
 
 /* --- rule 0: a second signer --- */
 
-/* The kill waits for no step. A restart follows it, so that the node's supervisor leaves it down and a
- * start in progress yields. That restart's own start waits at the gate until the key is released. */
+/* The kill waits for no step. A restart follows it, so that the node's supervisor leaves it down
+ * and a start in progress yields. That restart's own start waits at the gate until the key is
+ * released. */
 static struct owner_action kill_second_signer(struct owner_record *record)
 {
     if (record->doing.step != OWNER_STOP)
@@ -284,7 +286,8 @@ static bool has_outdated_request(const struct owner_record *record, const struct
     return requests_have_outdated(&record->requests) && !sight->is_installing;
 }
 
-/* Returns whether the turn's step could lead to such an install. A start cannot, nor can a rollback. */
+/* Returns whether the turn's step could lead to such an install. A start cannot, nor can a
+ * rollback. */
 static bool is_turn_outdated(const struct owner_record *record, const struct owner_sight *sight)
 {
     return has_outdated_request(record, sight) &&
@@ -304,8 +307,9 @@ static struct owner_action restart_stuck_node(struct owner_record *record,
     return begin_next_step(record, BECAUSE_NODE_IS_STUCK);
 }
 
-/* Starts a node that a restart has stopped, unless the turn or the operator has taken it since. After
- * a failure that is repeated until the node is back. A turn that waits for a step repeats its own. */
+/* Starts a node that a restart has stopped, unless the turn or the operator has taken it since.
+ * After a failure that is repeated until the node is back. A turn that waits for a step repeats its
+ * own. */
 static struct owner_action decide_without_goal(struct owner_record *record,
                                                const struct owner_sight *sight)
 {

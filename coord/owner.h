@@ -8,8 +8,8 @@
  *
  * The other parts only say which goal they have. The owner turns a goal into a change, which is a
  * list of steps, and runs one change at a time. The caller stores the record, carries out the
- * action, reports the end of a step with owner_end_step(), and asks again. The step that a turn gets
- * comes from the table of a version's life (life.h).
+ * action, reports the end of a step with owner_end_step(), and asks again. The step that a turn
+ * gets comes from the table of a version's life (life.h).
  *
  * Example: `reboot --now` comes while a turn waits for the node that it has started. The owner
  * interrupts that START, begins a STOP for the restart, and then the turn's START again. The turn
@@ -159,7 +159,8 @@ struct owner_action {
 enum owner_goal owner_goal_for_step(enum coord_step_kind step);
 /* Returns the step that a turn has asked for with this goal. */
 enum coord_step_kind owner_get_asked_step(enum owner_goal goal);
-/* Returns the driver's step that carries this one out, or STEP_NONE if the driver has no part in it. */
+/* Returns the driver's step that carries this one out, or STEP_NONE if the driver has no part in
+ * it. */
 enum coord_step_kind owner_get_driver_step(enum owner_step step);
 
 /* Notes a part's goal, in place of its earlier one. The goal of a height or a setting rests on what
@@ -170,10 +171,12 @@ void owner_ask(struct owner_record *record, enum owner_cause cause, enum owner_g
 struct owner_action owner_decide(struct owner_record *record, const struct owner_sight *sight);
 
 /* Takes the result of the step in progress. Returns whether that ends its change, and the part that
- * has asked for it is to be told the result. It is not if its goal has changed or is tried again. */
+ * has asked for it is to be told the result. It is not if its goal has changed or is tried
+ * again. */
 bool owner_end_step(struct owner_record *record, bool ok);
 
-/* Returns whether the change takes the node across an upgrade, which ends a trial and its way back. */
+/* Returns whether the change takes the node across an upgrade, which ends a trial and its way
+ * back. */
 bool owner_is_upgrade(const struct owner_change *change);
 
 /* What timers and scripts ask for, without knowing what a person has asked for before. */
@@ -185,7 +188,8 @@ bool owner_covers_routine(const struct owner_sight *sight, enum owner_routine ro
 /* Returns whether a restart without a turn is asked for, or has not tried to start the node yet. */
 bool owner_is_restarting(const struct owner_record *record);
 
-/* Returns whether an owed start has failed, and is being repeated. That keeps no other request waiting. */
+/* Returns whether an owed start has failed, and is being repeated. That keeps no other request
+ * waiting. */
 bool owner_repeats_start(const struct owner_record *record);
 
 const char *owner_name_step(enum owner_step step);

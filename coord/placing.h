@@ -1,5 +1,6 @@
-/* The order in which a command puts a version's file in place, together with the request that needs it
- * (invariant `placed-whole`). The file has been staged, which changes nothing that runs or is prepared.
+/* The order in which a command puts a version's file in place, together with the request that needs
+ * it (invariant `placed-whole`). The file has been staged, which changes nothing that runs or is
+ * prepared.
  *
  *     TRY --> ASK --> RENAME --> REQUEST --> KEPT
  *      |       |        |           |
@@ -35,8 +36,9 @@ static inline bool placing_has_ended(enum placing_step step)
 /* Returns what follows a step, given whether it has succeeded. */
 enum placing_step placing_choose_next(enum placing_step step, enum placing_answer answer);
 
-/* Returns whether a command can still say that it has failed, if the process with the file is killed
- * in this step. Otherwise its outcome is unknown, and it has to end as a killed command does. */
+/* Returns whether a command can still say that it has failed, if the process with the file is
+ * killed in this step. Otherwise its outcome is unknown, and it has to end as a killed command
+ * does. */
 bool placing_can_fail_at(enum placing_step step);
 
 #endif

@@ -13,8 +13,8 @@
  * of the power. A member with more is a group by itself. A group restarts if more than two thirds
  * and a reserve sign without it, and otherwise waits for its next slot.
  *
- * Worked example: 100 validators of power 1 are ten groups. With 90 others in the latest commit a group goes; with 70 it does not,
- * since 3 * 70 < 2 * 100 + 3 * 4.
+ * Worked example: 100 validators of power 1 are ten groups. With 90 others in the latest commit a
+ * group goes; with 70 it does not, since 3 * 70 < 2 * 100 + 3 * 4.
  *
  * If the others can never make blocks without a node, as in a set of three, waiting does not help:
  * it restarts, and the chain stops until it is back. Such a node is not set to refuse transactions

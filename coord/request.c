@@ -46,7 +46,8 @@ static void move_waiting(struct requests *requests, bool needs_turn, enum reques
     }
 }
 
-/* Replaces the requests of a turn that are at `stage`, and are for a version other than this one. */
+/* Replaces the requests of a turn that are at `stage`, and are for a version other than this
+ * one. */
 static void replace_other_versions(struct requests *requests, enum request_stage stage,
                                    const char *version)
 {
@@ -229,7 +230,8 @@ static void end_rolled_back(struct requests *requests, enum request_stage outcom
 }
 
 /* Adds the request that the journal has and the list lacks, as after a kill between their two
- * writes, or from an earlier release. It counts as the operator's, so no other part withdraws it. */
+ * writes, or from an earlier release. It counts as the operator's, so no other part withdraws
+ * it. */
 static void adopt_turn(struct requests *requests, const char *target)
 {
     struct request found = {.owner = REQUEST_OF_OPERATOR,

@@ -4,9 +4,11 @@
  *     WAITING --> CARRIED_OUT --> DONE
  *        +------------+---------> FAILED, CANCELLED, REPLACED, OUTDATED
  *
- *   R1 requests that wait for a turn share it. A version that the turn will no longer install is replaced.
+ *   R1 requests that wait for a turn share it. A version that the turn will no longer install is
+ *      replaced.
  *   R2 a request is done when it was carried out, and the trial after it is over.
- *   R3 a version that is rolled back, or replaced in its trial, is not done. A restart stays one, unless the node fails.
+ *   R3 a version that is rolled back, or replaced in its trial, is not done. A restart stays one,
+ *      unless the node fails.
  *   R4 an owner withdraws only its own request. The turn is cancelled once no one waits for it.
  *   R5 an outcome never changes.
  *   R6 a version is installed in the era in which it was asked for, or not at all (HOST.md).
@@ -108,8 +110,8 @@ const struct request *requests_find_withdrawn(const struct requests *requests,
 /* Returns whether any other request waits for the turn's version. */
 bool requests_keep_version(const struct requests *requests, const struct request_plans *plans);
 
-/* Cancels the requests whose plan does not stand. Returns what requests_withdraw() does. Do not call
- * it during an installation, which is finished or rolled back. */
+/* Cancels the requests whose plan does not stand. Returns what requests_withdraw() does. Do not
+ * call it during an installation, which is finished or rolled back. */
 bool requests_end_withdrawn(struct requests *requests, const struct request_plans *plans);
 
 /* Takes note of one step of the core, which has changed its memory from `before` to `after`.

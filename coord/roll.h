@@ -13,8 +13,9 @@
  * Both numbers only grow, so statements can arrive late, twice, in parts and from anyone, and two
  * rolls that have heard the same are equal. The caller has already verified every signature.
  *
- * Worked example: four validators of power 1. Numbers 0 and 1 have left = 1, number 2 says STALLED in attempt 0. Then
- * ROLL_LEFT of attempt 0 is 2, no certificate; ROLL_STALLED is 3, more than two thirds.
+ * Worked example: four validators of power 1. Numbers 0 and 1 have left = 1, number 2 says STALLED
+ * in attempt 0. Then ROLL_LEFT of attempt 0 is 2, no certificate; ROLL_STALLED is 3, more than two
+ * thirds.
  *
  * Invariants:
  *   R1 left, against, and the attempt of a record never go down.

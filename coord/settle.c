@@ -71,7 +71,8 @@ void settle_act(struct step *s)
     if (c->asked.n < c->memory.entered.n + ENTER_BLOCKS) {
         step_ask_self(s); /* the known status is stale */
     } else if (c->own.known && c->own.status == COORD_INACTIVE) {
-        /* Without a return of its own, it can have become inactive before the version was installed. */
+        /* Without a return of its own, it can have become inactive before the version was
+         * installed. */
         if (!c->policy->needs_new_signature || c->memory.membership.n == c->memory.entered.n)
             change_disprove(s);
         c->memory.entered = HEIGHT_NONE;

@@ -60,8 +60,8 @@ void silent_watch(struct step *s)
         c->mute = s->event->now;
 }
 
-/* Returns whether the validator has entered the set too lately for any commit to have its signature.
- * On a chain with few blocks that lasts for minutes. */
+/* Returns whether the validator has entered the set too lately for any commit to have its
+ * signature. On a chain with few blocks that lasts for minutes. */
 static bool has_just_entered_set(const struct coord *c, const struct view *view)
 {
     return c->policy->heeds_node && view_pulse(view, height_before(c->head, 2)) &&
@@ -221,7 +221,8 @@ static void act_while_settling(struct step *s)
             step_ask_self(s);
         return;
     }
-    /* The block after the stop has a signature from before it, which says nothing of the node that runs now. */
+    /* The block after the stop has a signature from before it, which says nothing of the node that
+     * runs now. */
     bool is_from_before = c->policy->needs_new_signature && c->head.n <= m->pause.n + 1;
     if (!out && (is_from_before || !view_signed(s->view, c->self, c->head)))
         return;

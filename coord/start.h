@@ -1,10 +1,12 @@
-/* Can the node start? Every start asks this one function: a turn, a restore, an upgrade, the restart after a crash, and the agent's own
- * start. It holds the invariants `one-signer`, `state-rises`, `held-down` and `whole`.
+/* Can the node start? Every start asks this one function: a turn, a restore, an upgrade, the
+ * restart after a crash, and the agent's own start. It holds the invariants `one-signer`,
+ * `state-rises`, `held-down` and `whole`.
  *
  * key.h says when the validator's key counts as signing elsewhere.
  *
- * The signing state (priv_validator_state.json) is what keeps a validator from signing one height twice. The agent has a copy of the
- * highest one that it has seen. A file that is lower or missing, as after unpacking a snapshot, is answered like this:
+ * The signing state (priv_validator_state.json) is what keeps a validator from signing one height
+ * twice. The agent has a copy of the highest one that it has seen. A file that is lower or missing,
+ * as after unpacking a snapshot, is answered like this:
  *
  *     the network has restarted                                   start on the operator's file, and drop the copy
  *     the chain had halted at the copy's height                   ask: validators sometimes reset the file on purpose then
@@ -34,8 +36,8 @@ struct signing_facts {
     struct signing_point copy; /* all zero if there is none for this key and chain */
     bool is_copy_final;    /* it was read after the node's last exit, which the agent has seen */
     bool has_chain_halted; /* at the copy's height */
-    bool
-        has_chain_passed; /* another node shows new blocks above everything that this one can have signed */
+    /* another node shows new blocks above everything that this one can have signed */
+    bool has_chain_passed;
     bool has_network_restarted;
 };
 
@@ -49,7 +51,8 @@ struct start_facts {
     struct signing_facts signing;
     bool signs_elsewhere; /* its local key has, and the operator has not released the node since */
     bool awaits_evidence; /* other nodes are being asked about that */
-    /* Its key has signed while its signing state stood still or could not be seen, and the operator has not released the node since. */
+    /* Its key has signed while its signing state stood still or could not be seen, and the operator
+     * has not released the node since. */
     bool has_left_its_state;
     /* These are set only while the agent cannot write its own files. */
     bool lacks_records;       /* one could not be read, and might have forbidden this start */

@@ -8,8 +8,8 @@
 #include "coord/coord_internal.h"
 
 #define MUTE_BLOCKS 4 /* in the set without signing, before the version counts as mute */
-#define START_RETRIES                                                                              \
-    12 /* retry intervals before a started node that does not answer is started again */
+/* retry intervals before a started node that does not answer is started again */
+#define START_RETRIES 12
 
 /* Returns whether the validator is out of the set with no known time of return. Then a node in
  * sync is all that can be expected of a version. */
@@ -101,7 +101,8 @@ static bool is_change_overdue(const struct coord *c)
            (installs || (m->trial && m->step == STEP_START));
 }
 
-/* Returns whether a restart waits for a return that cannot end, as the host has reported since the request. */
+/* Returns whether a restart waits for a return that cannot end, as the host has reported since the
+ * request. */
 static bool is_return_hopeless(const struct step *s)
 {
     const struct coord *c = s->c;
@@ -180,8 +181,9 @@ static void on_node_exited(struct step *s)
         c->again = instant_after(s->event->now, c->policy->retry_ms);
 }
 
-/* Has the node started again after an exit or a failed start that its version has not caused, as when
- * its remote signer is away. It is not counted. No step is running when the host reports it. */
+/* Has the node started again after an exit or a failed start that its version has not caused, as
+ * when its remote signer is away. It is not counted. No step is running when the host reports
+ * it. */
 static void on_exit_excused(struct step *s)
 {
     struct coord *c = s->c;
@@ -274,8 +276,8 @@ void change_on_upgraded(struct step *s)
     change_leave(s);
 }
 
-/* Handles EVENT_RUNTIME: the result of a step or, with STEP_NONE, an exit of the node. For an exit, `ok`
- * means that the version is not to blame. */
+/* Handles EVENT_RUNTIME: the result of a step or, with STEP_NONE, an exit of the node. For an exit,
+ * `ok` means that the version is not to blame. */
 void change_on_runtime(struct step *s)
 {
     struct coord_memory *m = &s->c->memory;
@@ -312,7 +314,8 @@ void change_on_withdrawn(struct step *s)
 
 /* --- new requests of the operator during a change --- */
 
-/* Returns whether the node has been in sync for long enough that a block would show its signature. */
+/* Returns whether the node has been in sync for long enough that a block would show its
+ * signature. */
 static bool has_had_time_to_sign(const struct step *s)
 {
     const struct coord *c = s->c;

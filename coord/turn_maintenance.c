@@ -1,5 +1,6 @@
 /* Says when a validator in maintenance has to be unpaused for an upgrade, and for how long its node
- * stays down then (PROTOCOL.md, "Before an upgrade"). turn.c acts on it, and wake.c waits for it. */
+ * stays down then (PROTOCOL.md, "Before an upgrade"). turn.c acts on it, and wake.c waits for
+ * it. */
 #include "coord/coord_internal.h"
 
 bool turn_stays_down(const struct coord *c)

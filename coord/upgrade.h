@@ -21,17 +21,21 @@
  *                                                |  +--> FAILED --- certificate ---> BUILDING, the next attempt
  *                                                +-- ...
  *
- * Worked example: s = 500, a fork that keeps its id, T = 60, four validators. The new program makes block 501, then none.
- * After 30 minutes all say STALLED. Each stops its node, finds that it has signed no block 561, and says for good that it
- * has left attempt 0. Three such statements are a certificate: with it the old program begins at h0 = 562 with the state
- * of the halt, and its block 622 ends the upgrade.
+ * Worked example: s = 500, a fork that keeps its id, T = 60, four validators. The new program makes
+ * block 501, then none. After 30 minutes all say STALLED. Each stops its node, finds that it has
+ * signed no block 561, and says for good that it has left attempt 0. Three such statements are a
+ * certificate: with it the old program begins at h0 = 562 with the state of the halt, and its block
+ * 622 ends the upgrade.
  *
- * Invariants, asserted here or checked by the search after every step (tests/coord/upgrade_world.h):
+ * Invariants, asserted here or checked by the search after every step
+ * (tests/coord/upgrade_world.h):
  *   L1 a state changes only along the table of ladder_moves().
  *   L2 the attempt and `left` never go down; who is in attempt n has left those below it.
- *   L3 a statement that an attempt is left comes after the node has stopped durably, and never from a validator that has
- *      signed the proving block h0 + T in that attempt, unless a certificate was there first.
- *   L4 a node is launched only when the journal knows the attempt, its genesis and the signing state.
+ *   L3 a statement that an attempt is left comes after the node has stopped durably, and never from
+ *      a validator that has signed the proving block h0 + T in that attempt, unless a certificate
+ *      was there first.
+ *   L4 a node is launched only when the journal knows the attempt, its genesis and the signing
+ *      state.
  *   L5 the signing state of a chain id never goes down.
  *   L6 the data of the halt may go only when an attempt is proven.
  *   L7 so never are two attempts of one upgrade both proven, while less than a third lie.
@@ -239,9 +243,11 @@ struct ladder_event {
 };
 
 enum ladder_effect_kind {
-    LADDER_PERSIST, /* store ladder_memory() and every statement of the roll; with `keep`, roll_keep() first */
+    /* store ladder_memory() and every statement of the roll; with `keep`, roll_keep() first */
+    LADDER_PERSIST,
     LADDER_PREPARE, /* fetch, verify and test the plan's binary; check disk space */
-    LADDER_STOP, /* stop the node until a later LAUNCH, even across a reboot; cancels a BUILD or LAUNCH */
+    /* stop the node until a later LAUNCH, even across a reboot; cancels a BUILD or LAUNCH */
+    LADDER_STOP,
     LADDER_READ, /* read the signing state of the node, which has stopped */
     /* Copy the data of the halt once, and build that of `rung` from the copy. It gets a signing
      * state of at least `own`, because the journal might be lost before the launch. */
@@ -315,8 +321,8 @@ bool ladder_memory_valid(const struct ladder_memory *memory);
 struct roll_record ladder_record(const struct ladder *ladder); /* to publish */
 bool ladder_may_drop(const struct ladder *ladder); /* the data of the halt can be deleted */
 
-/* Returns whether the node is not a validator and has signed nothing since the halt. It can then leave an attempt by
- * itself, at LADDER_GIVE_UP: it has no vote that could end up on two chains. */
+/* Returns whether the node is not a validator and has signed nothing since the halt. It can then
+ * leave an attempt by itself, at LADDER_GIVE_UP: it has no vote that could end up on two chains. */
 bool ladder_is_follower(const struct ladder *ladder);
 
 /* Which validators the upgrade waits for, and what operators can do about it. */

@@ -6,8 +6,8 @@
 
 #include "coord/upgrade_internal.h"
 
-#define LACKING_BLOCKS                                                                             \
-    2 /* the export of data that are one block short can pass for that of the halt */
+/* the export of data that are one block short can pass for that of the halt */
+#define LACKING_BLOCKS 2
 
 void attempt_build(struct attempt_step *c)
 {
@@ -147,9 +147,9 @@ static void record_halt(struct attempt_step *c, struct height last, const uint8_
     attempt_say(c, borrow ? LINE_BORROW : LINE_HALTED, (int64_t)last.n, 0, 0);
 }
 
-/* Finds the attempt whose genesis begins at the height that is shown, and the last block that follows
- * from it. Returns false if none fits, or both versions do. After a fork to a new id that block cannot be told,
- * and any will do that this node lacks. */
+/* Finds the attempt whose genesis begins at the height that is shown, and the last block that
+ * follows from it. Returns false if none fits, or both versions do. After a fork to a new id that
+ * block cannot be told, and any will do that this node lacks. */
 static bool find_shown_attempt(const struct attempt_step *c, uint32_t *attempt, struct height *last)
 {
     const struct ladder_memory *m = c->m;
@@ -203,8 +203,8 @@ void attempt_follow_shown(struct attempt_step *c)
     }
 }
 
-/* Returns whether the old version has to catch up first: the others continue on the data of the halt,
- * and the new version must not execute earlier blocks (`same-era`). */
+/* Returns whether the old version has to catch up first: the others continue on the data of the
+ * halt, and the new version must not execute earlier blocks (`same-era`). */
 static bool must_catch_up(const struct attempt_step *c, struct height last)
 {
     struct height reached = c->l->policy->reached;

@@ -66,8 +66,8 @@ bool ladder_wait(const struct ladder *ladder, const struct roll *roll, uint32_t 
     bool own = self != VALIDATOR_NONE && what.line != LINE_WAIT_NO_BLOCKS; /* counts itself too */
     int64_t power = roll_power(roll, q) + (own ? roll->voices[self].power : 0);
     int64_t needed = 2 * roll->total / 3 + 1 - power;
-    bool patch =
-        what.line == LINE_WAIT_BLOCKS && needed <= 0; /* all are there, yet no block comes */
+    /* all are there, yet no block comes */
+    bool patch = what.line == LINE_WAIT_BLOCKS && needed <= 0;
     *wait = (struct ladder_wait){
         .say = {patch ? LINE_WAIT_PATCH : what.line, {m->attempt, needed, roll->total}},
         .question = q};

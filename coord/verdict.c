@@ -221,7 +221,7 @@ enum verdict verdict_judge(const struct verdict_account *account, struct verdict
     if (has_signed_enough(account, evidence, sight))
         return VERDICT_PASSED;
     if (evidence->has_signed_last && evidence->signatures + evidence->misses >= FAILING_BLOCKS)
-        restart_signature_count(evidence,
-                                sight->now); /* the next period might show a better share */
+        /* the next period might show a better share */
+        restart_signature_count(evidence, sight->now);
     return VERDICT_OPEN;
 }

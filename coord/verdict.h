@@ -1,9 +1,11 @@
-/* Is the version that a turn has installed good? It passes on evidence only, and fails before the validator is jailed (invariants
- * `never-jailed` and `good-stays`). The member (change.h) counts its exits, and acts on the verdict.
+/* Is the version that a turn has installed good? It passes on evidence only, and fails before the
+ * validator is jailed (invariants `never-jailed` and `good-stays`). The member (change.h) counts
+ * its exits, and acts on the verdict.
  *
- * It passes when, for VERDICT_PERIOD_MS, the chain has made blocks, the node has stayed in sync, and the validator has signed about as
- * large a share as before. On an idle chain one signature is enough. Out of the set, and if other nodes sign for the validator, being in
- * sync is. It does not pass while its log shows a failure, or while it is untried.
+ * It passes when, for VERDICT_PERIOD_MS, the chain has made blocks, the node has stayed in sync,
+ * and the validator has signed about as large a share as before. On an idle chain one signature is
+ * enough. Out of the set, and if other nodes sign for the validator, being in sync is. It does not
+ * pass while its log shows a failure, or while it is untried.
  *
  *     it fails when                                       unless
  *     its app hash differs from the chain's               the chain has halted
@@ -14,14 +16,17 @@
  *                                                         answers, was installed during a halt, and no one is seen ahead
  *     it misses a block and the budget is used up         it migrates, and there is no backup to return to
  *
- * Progress is a rising height. Until the node opens its RPC, work of its processes counts too, as it might be migrating its data.
- * So does waiting in sync for the next block, unless its log shows a failure.
+ * Progress is a rising height. Until the node opens its RPC, work of its processes counts too, as
+ * it might be migrating its data. So does waiting in sync for the next block, unless its log shows
+ * a failure.
  *
- * The budget is half of the blocks that the chain still forgave when the turn began. Nothing resets it: not a signature, not a restart of
- * the node or the agent, not a further version. Blocks that nobody has seen are estimated by the clock, and count as missed.
+ * The budget is half of the blocks that the chain still forgave when the turn began. Nothing resets
+ * it: not a signature, not a restart of the node or the agent, not a further version. Blocks that
+ * nobody has seen are estimated by the clock, and count as missed.
  *
- * Example: the chain forgave 100 blocks, so the budget is 50. The restart costs 8. The new version signs every third block, and has missed
- * 42 more after 63 blocks: it fails then at the latest, with 50 blocks left for the previous version to return.
+ * Example: the chain forgave 100 blocks, so the budget is 50. The restart costs 8. The new version
+ * signs every third block, and has missed 42 more after 63 blocks: it fails then at the latest,
+ * with 50 blocks left for the previous version to return.
  */
 #ifndef STAGGER_COORD_VERDICT_H
 #define STAGGER_COORD_VERDICT_H
@@ -49,7 +54,8 @@ static inline bool verdict_has_failed(enum verdict verdict)
     return verdict >= VERDICT_WRONG_HASH;
 }
 
-/* What is fixed when the turn begins, and what it has cost since. The agent keeps this through its own restarts. */
+/* What is fixed when the turn begins, and what it has cost since. The agent keeps this through its
+ * own restarts. */
 struct verdict_account {
     uint64_t budget;
     uint64_t missed;
@@ -91,8 +97,8 @@ struct verdict_evidence {
     uint64_t height;
     struct instant in_sync; /* when it last was; 0: never */
     struct instant period;  /* since when it has stayed in sync; 0: it has not */
-    struct instant
-        counting; /* since when the following are counted; 0: it has not been in sync yet */
+    /* since when the following are counted; 0: it has not been in sync yet */
+    struct instant counting;
     uint32_t signatures, misses;
     uint32_t run, longest_run; /* of missed blocks */
     struct instant mute;       /* since when it is in sync and signs nothing; 0: that is not so */
@@ -100,15 +106,17 @@ struct verdict_evidence {
     bool has_signed_last;      /* the latest block that was counted */
 };
 
-/* Returns the budget of a turn that begins when the chain forgives so many more blocks; VERDICT_NO_BUDGET for any number. A previous
- * version that does not work has none, as returning to it would save nothing. */
+/* Returns the budget of a turn that begins when the chain forgives so many more blocks;
+ * VERDICT_NO_BUDGET for any number. A previous version that does not work has none, as returning to
+ * it would save nothing. */
 uint64_t verdict_budget(uint64_t forgiven, bool previous_works);
 
 /* Counts a block that should have had the validator's signature. */
 void verdict_count_block(struct verdict_account *account, struct verdict_evidence *evidence,
                          bool is_signed);
 
-/* Returns whether the validator is missing blocks beyond its budget. This holds from the turn's first step on. */
+/* Returns whether the validator is missing blocks beyond its budget. This holds from the turn's
+ * first step on. */
 bool verdict_is_over_budget(const struct verdict_account *account,
                             const struct verdict_evidence *evidence,
                             const struct verdict_sight *sight);

@@ -73,7 +73,8 @@ static void on_endpoints_compared(void *owner)
     if (!agent_judge_upgrade(agent, &event.node))
         guard_judge_trial(agent, &event.node);
     agent_event(agent, &event);
-    /* Without a pause, turns are drawn from blocks, which this node might show only after its turn. */
+    /* Without a pause, turns are drawn from blocks, which this node might show only after its
+     * turn. */
     bool is_down = !event.node.reachable && (guard_is_crashing(agent) || guard_is_node_down(agent));
     if (is_down && agent->core.memory.state == COORD_WAITING &&
         settings_watches_only(agent->settings) && !agent_is_follower(agent))

@@ -13,8 +13,8 @@
 #include "node/settings/snapshot.h"
 #include "node/status/concern.h"
 
-/* Returns whether the node is a validator's, and the chain had stopped when it was last seen. A halt
- * for an upgrade does not count; its concern is about the upgrade's name. */
+/* Returns whether the node is a validator's, and the chain had stopped when it was last seen. A
+ * halt for an upgrade does not count; its concern is about the upgrade's name. */
 static bool is_signer_in_halt(const struct agent *agent)
 {
     const char *about = concern_find_recent(agent, MESSAGE_HALTED);

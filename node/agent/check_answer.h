@@ -1,4 +1,5 @@
-/* Tells `stagger check` what only the running agent knows. The answer is no interface for other programs:
+/* Tells `stagger check` what only the running agent knows. The answer is no interface for other
+ * programs:
  *
  *     settings       its settings as they are in force (settings/snapshot.h)
  *     file, folder   its configuration, and the folder at which relative paths start

@@ -1,7 +1,8 @@
-/* Tries the node's files (check_finding.h). A running node keeps what it has read, so a file that is closed,
- * missing or broken shows only at its next start: in a turn, or at an upgrade.
+/* Tries the node's files (check_finding.h). A running node keeps what it has read, so a file that
+ * is closed, missing or broken shows only at its next start: in a turn, or at an upgrade.
  *
- * A line says FAILED only if no node would start. A file that some nodes do without gets a warning. */
+ * A line says FAILED only if no node would start. A file that some nodes do without gets a
+ * warning. */
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -50,7 +51,8 @@ static const struct {
     {"config.toml", RESULT_FAILED}, {"app.toml", RESULT_FAILED}, {"client.toml", RESULT_WARNING}};
 #define TOML_FILE_COUNT (sizeof toml_files / sizeof *toml_files)
 
-/* What only some nodes have in their home, and open when they start. A folder comes before what it holds. */
+/* What only some nodes have in their home, and open when they start. A folder comes before what it
+ * holds. */
 static const struct {
     const char *name;
     int access;
@@ -77,7 +79,8 @@ static const char *join_path(char path[PLACE_MAX], const char *folder, const cha
     return path;
 }
 
-/* Returns the path in the node's setting `key`, or else `usual`. A relative one starts at the home. */
+/* Returns the path in the node's setting `key`, or else `usual`. A relative one starts at the
+ * home. */
 static const char *find_named_path(char path[PLACE_MAX], const char *home, const char *key,
                                    const char *usual)
 {
@@ -104,8 +107,8 @@ static bool find_unit_user(const struct settings *settings, uid_t *uid)
            (node_is_root_in_unit(&here, name) && !home_has_owners_node(place_home(settings)));
 }
 
-/* Returns the owner of FOLDER, or if that is root, of FOLDER/data. It serves a caller that is not root, for whom the functions of
- * rights.h always name root. */
+/* Returns the owner of FOLDER, or if that is root, of FOLDER/data. It serves a caller that is not
+ * root, for whom the functions of rights.h always name root. */
 static struct rights_owner read_plain_owner(const char *folder)
 {
     char data[PLACE_MAX];
@@ -115,7 +118,8 @@ static struct rights_owner read_plain_owner(const char *folder)
     return (struct rights_owner){.uid = is_known ? about.st_uid : 0};
 }
 
-/* Returns who will start the node. That is not always the home's owner: `sudo cp -r` can have replaced the whole home. */
+/* Returns who will start the node. That is not always the home's owner: `sudo cp -r` can have
+ * replaced the whole home. */
 static struct rights_owner find_node_user(const struct settings *settings, const char *home)
 {
     RIGHTS_AS(0);
@@ -123,7 +127,8 @@ static struct rights_owner find_node_user(const struct settings *settings, const
     const bool is_root = rights_can_be_root();
     const struct rights_owner owner = is_root ? home_find_owner(home) : read_plain_owner(home);
     const uid_t agent = (is_root ? rights_find_agent(dir) : read_plain_owner(dir)).uid;
-    /* In a user's home, a link to a different node's database must not decide as whom root reads. */
+    /* In a user's home, a link to a different node's database must not decide as whom root
+     * reads. */
     const int process = owner.uid == 0 || !is_root ? databases_find_holder(home) : 0;
     uid_t uid = agent;
     bool is_known = runtime_driver(settings)->is_parent && agent != 0;
@@ -134,7 +139,8 @@ static struct rights_owner find_node_user(const struct settings *settings, const
     return uid == owner.uid ? owner : (struct rights_owner){.uid = uid, .gid = uid};
 }
 
-/* Returns whether the node starts with nothing but the rights of this user. Otherwise root or a container can lead it to its home. */
+/* Returns whether the node starts with nothing but the rights of this user. Otherwise root or a
+ * container can lead it to its home. */
 static bool starts_as_plain_user(const struct settings *settings, uid_t user)
 {
     RIGHTS_AS(0);
@@ -151,8 +157,9 @@ static bool lacks_owners_bits(const struct stat *about, int access)
     return ((int)(about->st_mode >> 6) & access) != access;
 }
 
-/* Returns whether the present user has this access; sets errno if not. Below a folder that is closed to the node's user, such as a
- * container's volume, the thread can read everything, so there the file's own rights are looked at. */
+/* Returns whether the present user has this access; sets errno if not. Below a folder that is
+ * closed to the node's user, such as a container's volume, the thread can read everything, so there
+ * the file's own rights are looked at. */
 static bool can_use_path(const struct file_trial *trial, const char *path, int access)
 {
     struct stat about;
@@ -167,8 +174,9 @@ static bool can_use_path(const struct file_trial *trial, const char *path, int a
     return is_readable;
 }
 
-/* Returns the command that opens a path to the node's user. That user's links must not decide what root is advised to give away, so
- * for a path outside of the home the command only shows who owns it. */
+/* Returns the command that opens a path to the node's user. That user's links must not decide what
+ * root is advised to give away, so for a path outside of the home the command only shows who owns
+ * it. */
 static struct shell_line make_remedy(const struct file_trial *trial, const char *path, int access)
 {
     char real[PATH_MAX], home[PATH_MAX];
@@ -190,7 +198,8 @@ static struct shell_line make_remedy(const struct file_trial *trial, const char 
     return remedy;
 }
 
-/* Tries a path, and reports it with `if_closed` if it is there and the node's user cannot use it. Returns whether that user can. */
+/* Tries a path, and reports it with `if_closed` if it is there and the node's user cannot use it.
+ * Returns whether that user can. */
 static bool try_path(const struct file_trial *trial, const char *path, int access,
                      enum result if_closed)
 {
@@ -228,7 +237,8 @@ static bool report_if_missing(const struct file_trial *trial, const char *path,
 
 /* --- keys and signing state --- */
 
-/* Tries a small JSON file, without which the node exits. The message quotes nothing of it, as it can be a key. */
+/* Tries a small JSON file, without which the node exits. The message quotes nothing of it, as it
+ * can be a key. */
 static void try_json_file(const struct file_trial *trial, const char *path, const char *advice)
 {
     char unused[INPUT_ERROR_MAX], *text;
@@ -248,8 +258,8 @@ static void try_json_file(const struct file_trial *trial, const char *path, cons
     free(text);
 }
 
-/* Tries a JSON file that can have gigabytes, so it looks only at whether the file ends like an object. That finds one that was cut
- * off, and a web page in its place. */
+/* Tries a JSON file that can have gigabytes, so it looks only at whether the file ends like an
+ * object. That finds one that was cut off, and a web page in its place. */
 static void try_large_json_file(const struct file_trial *trial, const char *path,
                                 const char *advice)
 {
@@ -296,17 +306,18 @@ static void try_key_file(const struct file_trial *trial, const char *path)
         finding_add(trial->finding, RESULT_FAILED, NOT_JSON, text_brief(path).text, PUT_BACK);
 }
 
-/* A node without a key file creates a key and its state. With a key file it reads both, even if a remote signer signs for it. */
+/* A node without a key file creates a key and its state. With a key file it reads both, even if a
+ * remote signer signs for it. */
 static void try_key_and_state(const struct file_trial *trial, const char *validator)
 {
     char path[PLACE_MAX];
     const bool is_signer = *validator && !place_signs_remotely(trial->home);
     place_find_key_file(trial->home, path);
     if (report_if_missing(trial, path, is_signer ? RESULT_FAILED : RESULT_OK, PUT_BACK)) {
-        finding_add(
-            trial->finding, RESULT_OK,
-            "the node's user %s can open its settings and data; it has no key file, so a start would create one",
-            rights_name_user(trial->user));
+        finding_add(trial->finding, RESULT_OK,
+                    "the node's user %s can open its settings and data; it has no key file, "
+                    "so a start would create one",
+                    rights_name_user(trial->user));
         return;
     }
     try_key_file(trial, path);
@@ -333,7 +344,8 @@ static void try_key_and_state(const struct file_trial *trial, const char *valida
 
 /* --- databases --- */
 
-/* Tries a database or the WAL. Their locks and journals are written to; the other files are only read. */
+/* Tries a database or the WAL. Their locks and journals are written to; the other files are only
+ * read. */
 static void try_database(const struct file_trial *trial, const char *folder)
 {
     char path[PLACE_MAX];
@@ -434,10 +446,11 @@ void check_node_files(struct finding *finding, const struct settings *settings,
     char line[SHELL_TEXT_MAX];
     const struct shell_line show = SHELL_LINE("namei", "-l", home);
     if (trial.user.is_shut_out && starts_as_plain_user(settings, trial.user.uid))
-        finding_add(
-            finding, RESULT_WARNING,
-            "the node's user %s cannot reach %s, which the node opens when it starts: a folder above it is closed (`%s`)",
-            rights_name_user(trial.user), text_brief(home).text, shell_write_line(&show, line));
+        finding_add(finding, RESULT_WARNING,
+                    "the node's user %s cannot reach %s, which the node opens when it starts: "
+                    "a folder above it is closed (`%s`)",
+                    rights_name_user(trial.user), text_brief(home).text,
+                    shell_write_line(&show, line));
     RIGHTS_OF(trial.user);
     if (geteuid() == trial.user.uid)
         try_home(&trial, how.validator);

@@ -131,10 +131,13 @@ static const char *describe_way_back(const struct dry_run *run)
         return "the version stays; until the turn, `stagger cancel` cancels the restart";
     if (runtime_traits(agent->runtime)->runs_commands &&
         !settings_given(agent->settings, SETTING_COMMAND_RESTORE))
-        return "none by itself, as command.restore is not set: `stagger reboot --to` with the previous version's name";
+        return "none by itself, as command.restore is not set: "
+               "`stagger reboot --to` with the previous version's name";
     return runtime_makes_backups(agent->runtime)
-               ? "if the trial fails, the previous version returns with its data; by hand: `stagger rollback`"
-               : "if the trial fails, the previous version returns, but there is no backup of its data; by hand: `stagger rollback`";
+               ? "if the trial fails, the previous version returns with its data; by hand: "
+                 "`stagger rollback`"
+               : "if the trial fails, the previous version returns, "
+                 "but there is no backup of its data; by hand: `stagger rollback`";
 }
 
 static void describe_trial(struct dry_run *run)
@@ -178,8 +181,8 @@ static void describe_switch(struct dry_run *run)
 {
     preview_add_goal(&run->preview, CAUSE_HEIGHT, WANT_SWITCH);
     describe_preview(run);
-    run->way_back =
-        "none after the height, as the previous version cannot follow the chain; `stagger upgrade prepare` takes a fixed one";
+    run->way_back = "none after the height, as the previous version cannot follow the chain; "
+                    "`stagger upgrade prepare` takes a fixed one";
 }
 
 static void describe_arming(struct dry_run *run)
@@ -233,16 +236,17 @@ static void describe_timed_upgrade(struct dry_run *run)
     preview_add_goal(&run->preview, CAUSE_LADDER, WANT_BUILD);
     preview_add_goal(&run->preview, CAUSE_LADDER, WANT_LAUNCH);
     describe_preview(run);
-    run->room =
-        "the data of the halt stay next to the new ones; `stagger upgrade status` shows what the rehearsal has needed";
-    run->way_back =
-        "if the new version makes no blocks, the whole network returns; `stagger upgrade give-up` reports that early";
+    run->room = "the data of the halt stay next to the new ones; "
+                "`stagger upgrade status` shows what the rehearsal has needed";
+    run->way_back = "if the new version makes no blocks, the whole network returns; "
+                    "`stagger upgrade give-up` reports that early";
 }
 
 /* --- the answer --- */
 
 /* Adds when the turn would come, or what keeps it from coming. That is what `stagger status` would
- * show after the request, so it is asked of a copy of the agent whose core has taken the request. */
+ * show after the request, so it is asked of a copy of the agent whose core has taken the
+ * request. */
 static void add_turn_estimate(const struct dry_run *run, json_t *answer)
 {
     const struct coord_event event = make_command_event(run->agent, &run->request);
@@ -319,8 +323,8 @@ static json_t *list_unchecked(const struct dry_run *run)
     return list;
 }
 
-/* Adds the names of the installed version and of the one that would replace it, as far as they are known,
- * and what the node calls itself. */
+/* Adds the names of the installed version and of the one that would replace it, as far as they are
+ * known, and what the node calls itself. */
 static void add_versions(const struct dry_run *run, json_t *answer)
 {
     const struct runtime *runtime = run->agent->runtime;
@@ -385,7 +389,8 @@ static void send_answer(struct agent *agent, json_t *answer)
     agent_resume_check(agent);
 }
 
-/* The refusals of a reboot come first each time, since the agent can have moved on during a check. */
+/* The refusals of a reboot come first each time, since the agent can have moved on during a
+ * check. */
 static json_t *answer_request(struct agent *agent)
 {
     const struct agent_request *request = &agent->desk->reboot;
@@ -430,7 +435,8 @@ static void on_version_checked(void *owner, bool ok, const char *text)
         send_answer(owner, json_refusal(COMMAND_REFUSED, "target", "%s", text));
 }
 
-/* Makes the checks of runtime_check() that need no binary, for a driver that keeps them in the tree. */
+/* Makes the checks of runtime_check() that need no binary, for a driver that keeps them in the
+ * tree. */
 static void check_without_binary(struct agent *agent)
 {
     struct cosmovisor tree;

@@ -50,9 +50,9 @@ json_t *agent_refuse_forget(const struct agent *agent)
 {
     if (node_contradicts_identity(agent))
         return NULL;
-    return json_refusal(
-        COMMAND_REFUSED, "nothing",
-        "its node still has the chain and the key that this agent remembers: there is nothing to forget");
+    return json_refusal(COMMAND_REFUSED, "nothing",
+                        "its node still has the chain and the key that this agent remembers: "
+                        "there is nothing to forget");
 }
 
 /* Carries out `stagger forget`, and returns its JSON answer or refusal. */

@@ -235,7 +235,8 @@ static bool check_reboot_file(struct agent *agent, const char *path, int64_t fil
 
 /* Records the request durably, then asks for a turn to reboot. If either fails, it restores the
  * previous state and retries after RETRY_MS. The request counts as failed until the journal has the
- * pause, since the next agent would take a missing pause for one that the operator has cancelled. */
+ * pause, since the next agent would take a missing pause for one that the operator has
+ * cancelled. */
 static void request_reboot_for_file(struct agent *agent, const char *path, int64_t file_ns)
 {
     struct agent_host *host = agent->host;

@@ -4,10 +4,11 @@
  *     agent.reboot_required: the file is there --> pause --> out of the set --> agent.reboot_command
  *     FleetLock: POST /v1/pre-reboot -----------> pause --> out of the set --> 200, and the client boots
  *
- *   B1 one version of the file causes one reboot: its time is durable before the turn is requested. If it still exists after
- *      the reboot, or is new within a day, the operator is notified and nothing starts.
- *   B2 a pause without a reboot ends by itself if the command fails, or its client is silent for 20 minutes. A reboot for
- *      the file is then retried, each time after twice as long.
+ *   B1 one version of the file causes one reboot: its time is durable before the turn is requested.
+ *      If it still exists after the reboot, or is new within a day, the operator is notified and
+ *      nothing starts.
+ *   B2 a pause without a reboot ends by itself if the command fails, or its client is silent for 20
+ *      minutes. A reboot for the file is then retried, each time after twice as long.
  *   B3 nothing reboots for the file while packages are being installed.
  */
 #ifndef STAGGER_NODE_AGENT_HOST_H

@@ -1,5 +1,6 @@
-/* Lets the operator release a node whose key has signed elsewhere (coord/key.h). The owner ends such a node, and the start gate keeps it
- * down. Only `unpause` releases it, or the removal of the file `signs-elsewhere`. */
+/* Lets the operator release a node whose key has signed elsewhere (coord/key.h). The owner ends
+ * such a node, and the start gate keeps it down. Only `unpause` releases it, or the removal of the
+ * file `signs-elsewhere`. */
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
 #include "node/agent/restart.h"
@@ -65,7 +66,8 @@ bool agent_is_release_enough(const struct agent *agent)
            agent_rehearse(agent, COMMAND_UNPAUSE) != REASON_NONE;
 }
 
-/* A start that waits at the gate, as after a boot, becomes the operator's restart too, so that his command can wait for its outcome. */
+/* A start that waits at the gate, as after a boot, becomes the operator's restart too, so that his
+ * command can wait for its outcome. */
 void agent_release_key(struct agent *agent)
 {
     bool is_free = agent->node.step == STEP_NONE || agent->node.step == STEP_START;

@@ -28,8 +28,8 @@ static void write_seconds_gauge(struct metrics *metrics, const char *name, const
 
 /* --- the network --- */
 
-/* Converts an amount of the draw into live validators of average power, rounded up. So fewer validators
- * are live than the floor has exactly if too little power is. */
+/* Converts an amount of the draw into live validators of average power, rounded up. So fewer
+ * validators are live than the floor has exactly if too little power is. */
 static int64_t convert_to_validators(const struct draw *draw, const struct view_pulse *pulse,
                                      int64_t amount)
 {

@@ -34,10 +34,11 @@ static bool is_mute_for_wrong_key(const struct agent *agent, const struct coord_
 }
 
 /* Returns whether a requested restart costs no signature because the node is stuck, keeps exiting,
- * or has a wrong key or a stale signing state. Blocks do not show all that if the node is their only
- * source. The last alarm covers any other cause, but it also rings in a halt that is not proven, so
- * it counts only if the operator has asked since the node last worked. An upgrade that only awaits
- * its first signature yields to such a request too, if the chain has left the node behind. */
+ * or has a wrong key or a stale signing state. Blocks do not show all that if the node is their
+ * only source. The last alarm covers any other cause, but it also rings in a halt that is not
+ * proven, so it counts only if the operator has asked since the node last worked. An upgrade that
+ * only awaits its first signature yields to such a request too, if the chain has left the node
+ * behind. */
 static bool is_restart_harmless(const struct agent *agent, const struct coord_node *node)
 {
     bool is_stuck = guard_is_node_stuck(agent);
@@ -52,8 +53,9 @@ static bool is_restart_harmless(const struct agent *agent, const struct coord_no
            agent->guard.signing.needs_restart;
 }
 
-/* Returns whether a request finds the node down because its owed start has failed. A maintenance also
- * ends a start that the gate keeps waiting, unless the key signs elsewhere: that validator is needed. */
+/* Returns whether a request finds the node down because its owed start has failed. A maintenance
+ * also ends a start that the gate keeps waiting, unless the key signs elsewhere: that validator is
+ * needed. */
 static bool is_start_in_vain(const struct agent *agent, const struct coord_node *node)
 {
     enum coord_errand errand = agent->core.memory.errand;
@@ -167,8 +169,9 @@ static uint32_t count_new_blocks(const struct agent *agent, uint32_t taken)
     return is_returning && guard_has_previous_version(agent) && taken < PROOF_BLOCKS ? 0 : taken;
 }
 
-/* Returns whether the agent runs the node itself, and has it down for maintenance. What answers then
- * is a node that something else has started, whose signatures must not end that maintenance. */
+/* Returns whether the agent runs the node itself, and has it down for maintenance. What answers
+ * then is a node that something else has started, whose signatures must not end that
+ * maintenance. */
 static bool is_own_process_held_down(const struct agent *agent)
 {
     return agent->runtime && runtime_traits(agent->runtime)->is_parent &&

@@ -17,8 +17,8 @@
 /* --- a turn's step --- */
 
 /* Returns whether the validator's last signature might not have left the node yet. A node shows
- * block H + 1 as soon as it has stored it, and only the next block proves that its vote has arrived.
- * If none comes, a second is ten times what the gossip of votes takes. */
+ * block H + 1 as soon as it has stored it, and only the next block proves that its vote has
+ * arrived. If none comes, a second is ten times what the gossip of votes takes. */
 static bool is_last_signature_due(const struct agent *agent)
 {
     struct height pause = agent->core.memory.pause;
@@ -168,14 +168,16 @@ static void kill_second_signer(struct agent *agent)
         agent_begin_held_stop(agent);
 }
 
-/* Returns whether systemd or Docker is about to restart a node whose key signs elsewhere. Such a start would not pass the gate. */
+/* Returns whether systemd or Docker is about to restart a node whose key signs elsewhere. Such a
+ * start would not pass the gate. */
 static bool will_supervisor_start_second_signer(const struct agent *agent)
 {
     return guard_signs_elsewhere(agent) && !runtime_traits(agent->runtime)->is_parent &&
            agent->node.step == STEP_NONE && runtime_health(agent->runtime) == RUNTIME_STARTING;
 }
 
-/* Returns whether the node has to be killed now. One that was seen down since its last kill has been started again. */
+/* Returns whether the node has to be killed now. One that was seen down since its last kill has
+ * been started again. */
 static bool is_kill_due(struct agent *agent)
 {
     int64_t *killed_ms = &agent->node.killed_ms;
@@ -208,7 +210,8 @@ void agent_say_outdated(struct agent *agent, const struct request *request)
                                    text);
 }
 
-/* Ends the queued installs of an earlier era. Their turn is cancelled, or else only restarts the node. */
+/* Ends the queued installs of an earlier era. Their turn is cancelled, or else only restarts the
+ * node. */
 static bool end_outdated_requests(struct agent *agent)
 {
     struct coord_event cancel = {.kind = EVENT_OPERATOR};
@@ -224,8 +227,8 @@ static bool end_outdated_requests(struct agent *agent)
     return true;
 }
 
-/* Adds the versions for a turn that asks for a step. If its installation can begin, this first brings the request's target and way
- * back up to date. */
+/* Adds the versions for a turn that asks for a step. If its installation can begin, this first
+ * brings the request's target and way back up to date. */
 static void add_versions(struct agent *agent, struct owner_sight *sight)
 {
     if (sight->turn_step == STEP_REINIT && agent->owner.doing.cause == CAUSE_NONE &&
@@ -258,8 +261,9 @@ static struct owner_sight gather_sight(struct agent *agent)
     return sight;
 }
 
-/* Asks the owner, and carries out the actions that come before its other rules. Requests that cannot
- * be ended, as on a full disk, wait for the next decision, and keep no later rule from applying. */
+/* Asks the owner, and carries out the actions that come before its other rules. Requests that
+ * cannot be ended, as on a full disk, wait for the next decision, and keep no later rule from
+ * applying. */
 static struct owner_action find_next_action(struct agent *agent)
 {
     bool can_end_requests = true;
@@ -345,8 +349,9 @@ static void note_driver_step(struct agent *agent, bool ok, const char *text)
         agent_node_restarted(agent);
 }
 
-/* Tells the turn how the step that it has asked for has ended. If a rollback was only a start, because
- * of an upgrade, the trial ends. Once that upgrade has ended it, the turn's failure no longer matters either. */
+/* Tells the turn how the step that it has asked for has ended. If a rollback was only a start,
+ * because of an upgrade, the trial ends. Once that upgrade has ended it, the turn's failure no
+ * longer matters either. */
 static void tell_turn(struct agent *agent, const struct owner_change *done, bool ok,
                       bool is_withdrawn)
 {

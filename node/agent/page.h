@@ -20,7 +20,8 @@ struct agent_page {
 
 /* Creates the live page on the listener, and loads the day's history. */
 void agent_page_start(struct agent *agent);
-/* Returns the version that the node reports, or else the one that the driver has installed, or "". */
+/* Returns the version that the node reports, or else the one that the driver has installed, or
+ * "". */
 const char *agent_page_get_version(const struct agent *agent);
 /* Saves the day's history, and frees the live page. */
 void agent_page_stop(struct agent *agent);

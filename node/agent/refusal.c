@@ -160,7 +160,8 @@ static json_t *refuse_if_node_cannot_restart(const struct agent *agent,
     return NULL;
 }
 
-/* Returns a JSON refusal if a plain restart would interrupt a new version that is seen to work on its data. */
+/* Returns a JSON refusal if a plain restart would interrupt a new version that is seen to work on
+ * its data. */
 static json_t *refuse_if_migrating(const struct agent *agent, const struct agent_request *request)
 {
     bool only_restarts = request->question == ASK_REBOOT && !*request->target && !request->restore;
@@ -171,8 +172,8 @@ static json_t *refuse_if_migrating(const struct agent *agent, const struct agent
                         "migrating the data: wait, or interrupt it with `stagger reboot --now`");
 }
 
-/* Returns the JSON refusal of a request, or NULL if it can go to the core or to restart.c, which might still refuse
- * it. */
+/* Returns the JSON refusal of a request, or NULL if it can go to the core or to restart.c, which
+ * might still refuse it. */
 json_t *agent_refusal(const struct agent *agent, const struct agent_request *request)
 {
     struct agent_request restart = *request;

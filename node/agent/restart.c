@@ -17,7 +17,8 @@
 /* --- the request --- */
 
 /* Returns whether the core cannot begin a restart, however little the network needs the node.
- * Without blocks it knows that only of a sentry, and of a node that is down on a chain with a pause. */
+ * Without blocks it knows that only of a sentry, and of a node that is down on a chain with a
+ * pause. */
 static bool is_core_unable(const struct agent *agent)
 {
     const struct coord *core = &agent->core;
@@ -105,8 +106,8 @@ void restart_node(struct agent *agent)
     agent->callbacks.ask(agent, CAUSE_RESTART, WANT_STOP);
 }
 
-/* Returns whether a turn is queued that would only restart the node. A command can install something
- * without a target, and an agreed height withdraws its turn by itself. */
+/* Returns whether a turn is queued that would only restart the node. A command can install
+ * something without a target, and an agreed height withdraws its turn by itself. */
 static bool is_plain_reboot_queued(const struct agent *agent)
 {
     const struct coord_memory *memory = &agent->core.memory;
@@ -118,7 +119,8 @@ static bool is_plain_reboot_queued(const struct agent *agent)
            agent->node.agreed.restart_by == 0;
 }
 
-/* Cancels the queued reboot. A command that waits for it gets the outcome of this restart, unless it has asked for a version. */
+/* Cancels the queued reboot. A command that waits for it gets the outcome of this restart, unless
+ * it has asked for a version. */
 static void replace_queued_reboot(struct agent *agent)
 {
     struct coord_event cancel = {.kind = EVENT_OPERATOR};
@@ -208,7 +210,8 @@ static json_t *judge_overdue_node(const struct agent *agent)
                         progress->answers ? lack : "it does not answer yet");
 }
 
-/* On a halted chain the node's height does not change, and it can answer before its start has ended. */
+/* On a halted chain the node's height does not change, and it can answer before its start has
+ * ended. */
 static bool has_node_answered_since(const struct agent *agent, int64_t since_ms)
 {
     const struct guard_progress *progress = &agent->guard.progress;

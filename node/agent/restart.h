@@ -1,10 +1,10 @@
-/* Restarts the present version at once, without a turn (invariant `can-restart`): for `stagger
- * reboot --now`, and for `stagger reboot` when the node gives the network nothing and the core cannot
- * take the request, as while blocks are read or during an upgrade's halt.
+/* Restarts the present version at once, without a turn (invariant `can-restart`): for
+ * `stagger reboot --now`, and for `stagger reboot` when the node gives the network nothing and the
+ * core cannot take the request, as while blocks are read or during an upgrade's halt.
  *
  * It needs neither the chain nor the journal, and installs nothing. The owner of the node runs its
- * steps (coord/owner.h); this file has its refusals, its costs, its outcome, and the pace at which a
- * start that has failed is repeated. */
+ * steps (coord/owner.h); this file has its refusals, its costs, its outcome, and the pace at which
+ * a start that has failed is repeated. */
 #ifndef STAGGER_NODE_AGENT_RESTART_H
 #define STAGGER_NODE_AGENT_RESTART_H
 
@@ -19,11 +19,12 @@ json_t *restart_find_refusal(const struct agent *agent, const struct agent_reque
 /* Begins a restart. A START that is in progress is cut short first. */
 void restart_node(struct agent *agent);
 
-/* Begins the restart that the operator has asked for, and returns the JSON answer with what that costs. */
+/* Begins the restart that the operator has asked for, and returns the JSON answer with what that
+ * costs. */
 json_t *restart_begin(struct agent *agent, const struct agent_request *request);
 
-/* Take note that the first try of the start which a restart owes begins, and that one of its steps has
- * ended. `failed_starts` is the owner's count from before that end. */
+/* Take note that the first try of the start which a restart owes begins, and that one of its steps
+ * has ended. `failed_starts` is the owner's count from before that end. */
 void restart_note_start(struct agent *agent);
 void restart_note_step_end(struct agent *agent, bool ok, uint32_t failed_starts, const char *text);
 

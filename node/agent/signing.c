@@ -16,9 +16,9 @@ json_t *agent_refuse_choice(const struct agent *agent, enum signing_choice choic
         return json_refusal(COMMAND_REFUSED, "nothing",
                             "the agent has no copy of this node's signing state");
     if (!signing->is_file_lower && !(choice == CHOICE_RESET && signing->is_put_back))
-        return json_refusal(
-            COMMAND_REFUSED, "nothing",
-            "the node's signing state is not lower than the agent's copy: there is nothing to choose");
+        return json_refusal(COMMAND_REFUSED, "nothing",
+                            "the node's signing state is not lower than the agent's copy: "
+                            "there is nothing to choose");
     if (choice == CHOICE_RESTORE && !agent->instance.suspended && status_node_answers(agent))
         return json_refusal(
             COMMAND_REFUSED, "running",

@@ -163,10 +163,10 @@ static bool identify_by_node_key(struct agent *agent, struct fault *fault)
         return true;
     }
     if (!status_has_node_reported_key(agent))
-        return fault_set(
-            fault,
-            "%s does not answer: nothing new is started until it has reported which validator it is",
-            rpc_endpoint_url(agent->rpc, 0));
+        return fault_set(fault,
+                         "%s does not answer: nothing new is started until it has reported "
+                         "which validator it is",
+                         rpc_endpoint_url(agent->rpc, 0));
     memcpy(agent->self.account, facts->status.address, ADDRESS_SIZE); /* might not be a validator */
     return chain_record_of(facts, agent->self.account) || facts->patience.who.found ||
            fault_set(fault, "%s is not a validator of chain %s: it is not in the set",

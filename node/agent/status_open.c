@@ -36,8 +36,8 @@ json_t *agent_boundary_json(const struct agent *agent)
 
 /* --- the live page, and the metrics --- */
 
-/* Returns agent_misses_left(), less the blocks that the validator has missed since the chain was asked.
- * That can be a minute ago, and the page shows those blocks next to the number. */
+/* Returns agent_misses_left(), less the blocks that the validator has missed since the chain was
+ * asked. That can be a minute ago, and the page shows those blocks next to the number. */
 static int64_t count_misses_left_now(const struct agent *agent)
 {
     const struct view *view = agent_view(agent);

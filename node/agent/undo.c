@@ -1,4 +1,5 @@
-/* Turns the operator's wish for the previous version into the request that coord/life.c allows, and says what that costs.
+/* Turns the operator's wish for the previous version into the request that coord/life.c allows, and
+ * says what that costs.
  *
  *     during its trial   cancel --restore
  *     later              reboot --to PREVIOUS; with --restore, on the data of its backup */
@@ -72,18 +73,19 @@ static json_t *refuse_rollback(const struct agent *agent, enum life_undo answer,
             "the patch has replaced the files of %.100s: `%s` installs the earlier ones", patch,
             get_patch_command(agent));
     if (answer == UNDO_NOT_TO_OTHER_FILES)
-        return json_refusal(
-            COMMAND_REFUSED, "target",
-            "the files of %.100s are no longer those that have run here: `stagger reboot --to %.100s` "
-            "installs them as they are%s",
-            way->previous, shell_quote_word(way->previous, quoted),
-            can_restore
-                ? "; `stagger rollback --restore` brings back the earlier ones, with their older data"
-                : "");
+        return json_refusal(COMMAND_REFUSED, "target",
+                            "the files of %.100s are no longer those that have run here: "
+                            "`stagger reboot --to %.100s` installs them as they are%s",
+                            way->previous, shell_quote_word(way->previous, quoted),
+                            can_restore
+                                ? "; `stagger rollback --restore` brings back the earlier ones, "
+                                  "with their older data"
+                                : "");
     if (answer == UNDO_NOT_WITHOUT_NAME)
         return json_refusal(
             COMMAND_REFUSED, "target",
-            "only your commands know what ran before %.100s: `stagger reboot --to NAME` installs it%s",
+            "only your commands know what ran before %.100s: "
+            "`stagger reboot --to NAME` installs it%s",
             patch,
             can_restore ? "; `stagger rollback --restore` has them restore it, with its older data"
                         : "");
@@ -296,7 +298,8 @@ json_t *undo_list_losses(const struct agent *agent, const struct agent_request *
         json_array_append_new(
             losses,
             json_string(
-                "no data are lost: it starts on the present ones, on trial. If it fails there, `stagger rollback --restore` takes those from before the patch"));
+                "no data are lost: it starts on the present ones, on trial. If it fails there, "
+                "`stagger rollback --restore` takes those from before the patch"));
     else
         json_array_append_new(
             losses, json_string("there is no backup, so the agent leaves the data as they are"));

@@ -16,8 +16,8 @@
 #define CATCHING_UP "waiting for the node to catch up with the chain"
 #define SIGNING "waiting for the validator's signature"
 
-/* Describes what the driver does to the node. Returns "" for an installation that names no version, and for the
- * stop of a node that is down already. */
+/* Describes what the driver does to the node. Returns "" for an installation that names no version,
+ * and for the stop of a node that is down already. */
 static const char *describe_driver_step(const struct agent *agent, enum coord_step_kind step,
                                         char text[STEP_TEXT_MAX])
 {

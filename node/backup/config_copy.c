@@ -32,8 +32,9 @@ static const char *const signer_keys[] = {"priv_validator_laddr", "priv-validato
 enum if_absent {
     ABSENT_DROPS,
     ABSENT_RETURNS, /* a node that waits for its signer in vain is safer than two that sign */
-    ABSENT_RETURNS_IF_FILE,  /* if the file that it names exists */
-    ABSENT_RETURNS_IF_STATE, /* if the signing state that it names is not lower than the usual one */
+    ABSENT_RETURNS_IF_FILE, /* if the file that it names exists */
+    /* if the signing state that it names is not lower than the usual one */
+    ABSENT_RETURNS_IF_STATE,
 };
 
 /* A line whose value stays as it is now. */

@@ -1,8 +1,9 @@
-/* Saves and restores a node's settings, the files HOME/config/NAME.toml. They belong to a version, which can rewrite them into a form that the
- * previous one refuses.
+/* Saves and restores a node's settings, the files HOME/config/NAME.toml. They belong to a version,
+ * which can rewrite them into a form that the previous one refuses.
  *
- * Some lines never return, because the old ones could do harm: `priv_validator_*` (the node would sign by itself, next to its remote
- * signer), `halt-height` and `halt-time`, and the size of the mempool, which an upgrade sets to 0 for a while.
+ * Some lines never return, because the old ones could do harm: `priv_validator_*` (the node would
+ * sign by itself, next to its remote signer), `halt-height` and `halt-time`, and the size of the
+ * mempool, which an upgrade sets to 0 for a while.
  */
 #ifndef STAGGER_NODE_BACKUP_CONFIG_COPY_H
 #define STAGGER_NODE_BACKUP_CONFIG_COPY_H
@@ -36,12 +37,14 @@ bool config_is_value_different(const char *home, const char *saved_in, const cha
 MUST_CHECK bool config_save(const char *home, int to, struct fault *fault);
 
 /* Returns the text with which the settings file `name` is restored, to be freed: `saved`, but with
- * the signer's keys, the halt and the mempool's size as in `present`. In a rollback, a saved remote signer returns
- * if `present` names none, since the version that is given up can have emptied that line. */
+ * the signer's keys, the halt and the mempool's size as in `present`. In a rollback, a saved remote
+ * signer returns if `present` names none, since the version that is given up can have emptied that
+ * line. */
 char *config_merge(const char *home, const char *name, const char *saved, const char *present,
                    bool is_rollback);
 
-/* Reads the remote signer's address from the node's config.toml; "" if its line is empty. Returns false if there is no such line. */
+/* Reads the remote signer's address from the node's config.toml; "" if its line is empty. Returns
+ * false if there is no such line. */
 bool config_read_signer(const char *home, char signer[PATH_MAX]);
 
 /* Sets the remote signer's line, if there is one, of the config.toml in the folder `saved_in`. */

@@ -102,7 +102,8 @@ bool copy_note_link(struct copy *copy, int folder, const char *name, struct faul
 
 /* --- copying bytes --- */
 
-/* Copies up to one buffer at offset `at` with pread() and pwrite(). Returns the number of bytes, or -1. */
+/* Copies up to one buffer at offset `at` with pread() and pwrite(). Returns the number of bytes, or
+ * -1. */
 static ssize_t copy_piece_by_buffer(int in, int out, off_t at, size_t size)
 {
     char buffer[BUFFER];
@@ -115,18 +116,20 @@ static ssize_t copy_piece_by_buffer(int in, int out, off_t at, size_t size)
     return got;
 }
 
-/* Copies up to PIECE bytes at offset `at`, within the kernel if possible. Returns the number of bytes, or -1. */
+/* Copies up to PIECE bytes at offset `at`, within the kernel if possible. Returns the number of
+ * bytes, or -1. */
 static ssize_t copy_piece(int in, int out, off_t at, size_t size)
 {
     off_t from = at, to = at;
     ssize_t got = copy_file_range(in, &from, out, &to, size < PIECE ? size : PIECE, 0);
     if (got < 0 && errno != ENOSPC && errno != EDQUOT && errno != EIO)
-        return copy_piece_by_buffer(in, out, at,
-                                    size); /* copy_file_range() does not work for these files */
+        /* copy_file_range() does not work for these files */
+        return copy_piece_by_buffer(in, out, at, size);
     return got;
 }
 
-/* Reports that more bytes are copied. Returns false, with errno ECANCELED, if the owner cancels the copy. */
+/* Reports that more bytes are copied. Returns false, with errno ECANCELED, if the owner cancels the
+ * copy. */
 static bool report_progress(const struct copy *copy, ssize_t bytes)
 {
     errno = ECANCELED;
@@ -202,7 +205,8 @@ bool copy_rights(int fd, const struct stat *about, bool *changed)
            (!mode || fchmod(fd, about->st_mode & MODE_BITS) == 0);
 }
 
-/* Gives `out` the bytes, mode and owner of `in`, by a reflink if possible. Sets *changed if it finds a difference. */
+/* Gives `out` the bytes, mode and owner of `in`, by a reflink if possible. Sets *changed if it
+ * finds a difference. */
 static bool copy_contents(const struct copy *copy, int in, int out, bool *changed)
 {
     struct stat about, present;
@@ -220,8 +224,8 @@ static bool copy_contents(const struct copy *copy, int in, int out, bool *change
            copy_rights(out, &about, changed);
 }
 
-/* Opens an existing copy of `in` for updating. Returns -1 unless it is a regular file without further hard links: a file that both
- * folders share is never written to. */
+/* Opens an existing copy of `in` for updating. Returns -1 unless it is a regular file without
+ * further hard links: a file that both folders share is never written to. */
 static int open_earlier_copy(int in, int to, const char *name)
 {
     struct stat source, about;
@@ -244,7 +248,8 @@ static int create_target(struct copy *copy, int to, const char *name, bool *chan
     return out;
 }
 
-/* Opens the destination of a copy: a new file, or an earlier copy that can be updated. Any other file of that name is replaced. */
+/* Opens the destination of a copy: a new file, or an earlier copy that can be updated. Any other
+ * file of that name is replaced. */
 static int open_target(struct copy *copy, int in, int to, const char *name, bool *changed)
 {
     int out = create_target(copy, to, name, changed);

@@ -1,9 +1,12 @@
-/* Writes and reads what a backup records about the node, next to the copies of what lies outside of the data:
+/* Writes and reads what a backup records about the node, next to the copies of what lies outside of
+ * the data:
  *
  *     data-backup-.../.stagger-outside/facts.json
  *     {"version":1,"height":4711,"node":"signing","fingerprint":"9f0c...","places":{"wasm":"/var/lib/dcl/wasm"}}
  *
- * "network" identifies the genesis. "installed" is added where the node has no cosmovisor tree, but its driver knows the version. Backups of cosmovisor and of earlier releases have no such file, and nothing is known of them.
+ * "network" identifies the genesis. "installed" is added where the node has no cosmovisor tree, but
+ * its driver knows the version. Backups of cosmovisor and of earlier releases have no such file,
+ * and nothing is known of them.
  */
 #ifndef STAGGER_NODE_BACKUP_FACTS_H
 #define STAGGER_NODE_BACKUP_FACTS_H

@@ -67,8 +67,8 @@ struct mark_owner backup_owner(const struct backup *backup, const char *path)
                                .shares_place = !is_in_home && !place_is_within(path, backup->data)};
 }
 
-/* Reads the mark of a backup. Root does that for a folder of root's, such as a copy that was made with sudo. Returns false, with
- * errno EACCES if the backup is closed to this user. */
+/* Reads the mark of a backup. Root does that for a folder of root's, such as a copy that was made
+ * with sudo. Returns false, with errno EACCES if the backup is closed to this user. */
 static bool read_backup_mark(int folder, const char *name, struct mark *mark)
 {
     char path[PATH_MAX + sizeof MARK_NAME];
@@ -80,8 +80,8 @@ static bool read_backup_mark(int folder, const char *name, struct mark *mark)
     return faccessat(folder, path, R_OK, AT_EACCESS) == 0 && marked_read(folder, name, mark);
 }
 
-/* Several nodes, even of different users, can share a folder of backups. A mark whose data folder no longer exists is from a home that
- * has moved, and not from a different node. */
+/* Several nodes, even of different users, can share a folder of backups. A mark whose data folder
+ * no longer exists is from a home that has moved, and not from a different node. */
 bool backup_belongs_to_other_node(const struct backup *backup, int folder, const char *name)
 {
     struct mark mark;
@@ -120,7 +120,8 @@ void backup_name(const char *last, char name[BACKUP_NAME_MAX])
     while (strcmp(name, last) <= 0 && now < end);
 }
 
-/* Returns what follows the prefix `begin` and a timestamp in `name`; NULL if the name has a different form. */
+/* Returns what follows the prefix `begin` and a timestamp in `name`; NULL if the name has a
+ * different form. */
 static const char *skip_timestamp(const char *name, const char *begin)
 {
     static const char shape[] = BACKUP_STAMP;
@@ -152,7 +153,8 @@ bool backup_is_copy_name(const char *name)
     return backup_is_own_name(name) || backup_is_replaced_name(name);
 }
 
-/* The name must not sort before the restored backup, which can be dated ahead (backup_name()). A number is added if the name is taken. */
+/* The name must not sort before the restored backup, which can be dated ahead (backup_name()). A
+ * number is added if the name is taken. */
 void backup_name_replaced(const struct backup *backup, const char *name,
                           char replaced[BACKUP_NAME_MAX])
 {
@@ -192,8 +194,9 @@ static int compare_by_age(const void *a, const void *b)
     return order ? order : strverscmp(one->name, other->name);
 }
 
-/* Returns when cosmovisor has made a backup, which it names after the day, such as 2026-9-30; 0 for any other name. The folder's own time
- * tells the hour, unless it has changed on a different day. */
+/* Returns when cosmovisor has made a backup, which it names after the day, such as 2026-9-30; 0 for
+ * any other name. The folder's own time tells the hour, unless it has changed on a different
+ * day. */
 static time_t find_cosmovisor_time(int folder, const char *name)
 {
     struct tm day = {.tm_isdst = -1};
@@ -288,7 +291,8 @@ static bool is_unfinished_copy(const char *name)
 
 /* --- removal --- */
 
-/* Tries to flock() the folder, and returns true if another holder prevents that. Otherwise the lock is kept. */
+/* Tries to flock() the folder, and returns true if another holder prevents that. Otherwise the lock
+ * is kept. */
 static bool is_locked_by_other(int folder, int kind)
 {
     return flock(folder, kind | LOCK_NB) != 0 && errno == EWOULDBLOCK;
@@ -322,7 +326,8 @@ bool backup_remove_copy(const struct backup *backup, const char *path, const cha
     return marked_remove(folder, part, NULL, &owner, fault);
 }
 
-/* What cannot be removed only takes room. A restore writes its record before it creates a folder, so the record is looked for last. */
+/* What cannot be removed only takes room. A restore writes its record before it creates a folder,
+ * so the record is looked for last. */
 void backup_remove_parts(const struct backup *backup, const char *path, bool has_lock)
 {
     const struct mark_owner owner = backup_owner(backup, path);

@@ -30,7 +30,8 @@ void backup_find_above(const struct backup *backup, char above[COSMOVISOR_PATH_M
 bool backup_visit_places(const struct backup *backup,
                          bool (*visit)(void *owner, const char *folder), void *owner);
 
-/* Opens a backup, or one that is being made, and keeps it from being removed until it is closed. Returns -1 with a fault. */
+/* Opens a backup, or one that is being made, and keeps it from being removed until it is closed.
+ * Returns -1 with a fault. */
 int backup_open_in_use(int above, const char *name, struct fault *fault);
 
 /* Returns what marked_is_ours() needs to recognise this node's backups in the folder `path`: the
@@ -62,8 +63,8 @@ bool backup_is_early_name(const char *name);
 /* Checks that a name which a user has given can be that of a complete backup. */
 MUST_CHECK bool backup_name_check(const char *name, struct fault *fault);
 
-/* Lists this node's entries in the folder `path` that wanted() accepts: those of unknown age, then the others from the oldest. The
- * caller frees *names, even after a fault. */
+/* Lists this node's entries in the folder `path` that wanted() accepts: those of unknown age, then
+ * the others from the oldest. The caller frees *names, even after a fault. */
 MUST_CHECK bool backup_names_find(const struct backup *backup, const char *path,
                                   bool (*wanted)(const char *name), char (**names)[BACKUP_NAME_MAX],
                                   size_t *count, struct fault *fault);

@@ -1,4 +1,5 @@
-/* Saves the programs to which a version's folder only has links, since `make install` replaces them and leaves the link as it is.
+/* Saves the programs to which a version's folder only has links, since `make install` replaces them
+ * and leaves the link as it is.
  *
  *     the version's folder                     its copy
  *     bin/noded -> /usr/local/bin/noded        bin/noded                    the file itself

@@ -29,7 +29,8 @@ static int open_or_create(int above, const char *name, struct fault *fault)
     return folder;
 }
 
-/* Returns the arguments of tree_copy() for a part of the state that is outside of the data folder. */
+/* Returns the arguments of tree_copy() for a part of the state that is outside of the data
+ * folder. */
 static struct tree_copy describe_copy(const struct backup *backup,
                                       const struct place_outside *place, int from, int to)
 {
@@ -40,7 +41,8 @@ static struct tree_copy describe_copy(const struct backup *backup,
                               .owner = backup->owner};
 }
 
-/* Copies one part of the state into its subfolder of `outside`, the backup's open folder BACKUP_OUTSIDE. */
+/* Copies one part of the state into its subfolder of `outside`, the backup's open folder
+ * BACKUP_OUTSIDE. */
 static bool copy_place(const struct backup *backup, const struct place_outside *place, int outside,
                        struct fault *fault)
 {
@@ -96,7 +98,8 @@ bool outside_complete(const struct backup *backup, int to, struct fault *fault)
            (fsync(to) == 0 || disk_fault(BACKUP_OUTSIDE, fault));
 }
 
-/* Checks that one part of the state can be copied to the folder `beside`, and is writable for a restore. */
+/* Checks that one part of the state can be copied to the folder `beside`, and is writable for a
+ * restore. */
 static bool check_place(const struct backup *backup, const struct place_outside *place, int beside,
                         struct fault *fault)
 {

@@ -86,9 +86,10 @@ static bool stage_settings_file(const struct settings_plan *work, const char *na
            disk_fault(name, fault);
 }
 
-/* Adds the steps that replace one settings file, and describes the change in the result. `present` is NULL for a file that is missing
- * now, and `restored` for one that the previous version did not have. A file is never missing in between, because a node that is started
- * then would write a new one, without its remote signer. */
+/* Adds the steps that replace one settings file, and describes the change in the result. `present`
+ * is NULL for a file that is missing now, and `restored` for one that the previous version did not
+ * have. A file is never missing in between, because a node that is started then would write a new
+ * one, without its remote signer. */
 static bool replace_settings_file(struct settings_plan *work, const char *name, const char *present,
                                   const char *restored, struct fault *fault)
 {
@@ -140,7 +141,8 @@ static bool plan_settings_files(struct settings_plan *work, const char *saved_in
     return good;
 }
 
-/* Sets plan->settings to the folder with the settings to restore, or to "". Fails if the backup's were requested and it has none. */
+/* Sets plan->settings to the folder with the settings to restore, or to "". Fails if the backup's
+ * were requested and it has none. */
 static bool find_settings(struct restore_plan *plan, struct fault *fault)
 {
     const struct restore_request *request = plan->request;
@@ -257,8 +259,8 @@ static bool plan_version(struct restore_plan *plan, struct fault *fault)
 
 /* --- the whole restore --- */
 
-/* Returns whether the home above `other_data` has `name`, and this node's home lacks it or has a file
- * of a different size there. */
+/* Returns whether the home above `other_data` has `name`, and this node's home lacks it or has a
+ * file of a different size there. */
 static bool differs_from_other_home(const char *home, const char *other_data, const char *name)
 {
     char own_path[COSMOVISOR_PATH_MAX], other_path[COSMOVISOR_PATH_MAX];

@@ -1,13 +1,16 @@
-/* Puts a version back as a whole: its data in every place, its settings, its folder, and the link `current`. This file builds the
- * replacement next to each of them, and swap.h puts all of it in place as one change.
+/* Puts a version back as a whole: its data in every place, its settings, its folder, and the link
+ * `current`. This file builds the replacement next to each of them, and swap.h puts all of it in
+ * place as one change.
  *
- * How a folder gets its replacement depends on the room. The first of these ways that fits is taken:
+ * How a folder gets its replacement depends on the room. The first of these ways that fits is
+ * taken:
  *
  *     copy from the backup              the backup stays, and so does what is replaced
  *     move out of the backup            on the same disk; the backup is used up, and what is replaced stays
  *     remove, then copy                 only in a rollback, and only if the room was counted; the backup stays
  *
- * The signing state and the validator's key never move, whatever their names, and a mounted disk stays where it is.
+ * The signing state and the validator's key never move, whatever their names, and a mounted disk
+ * stays where it is.
  */
 #ifndef STAGGER_NODE_BACKUP_RESTORE_H
 #define STAGGER_NODE_BACKUP_RESTORE_H
@@ -22,20 +25,21 @@ struct restore_request {
     bool is_rollback; /* the agent gives up a version, whose data can go when the disk is full */
     bool may_discard; /* the present data can be removed first if there is no room for both */
     bool is_forced;   /* even a backup of a different node, or one that lacks a database */
-    /* Is told where the present WAL will be, before anything is copied. The path can end with "*". Can be NULL. */
+    /* Is told where the present WAL will be, before anything is copied. The path can end with "*".
+     * Can be NULL. */
     void (*announce_wal)(const char *path);
 };
 
 struct restore_result {
     char version[RUNTIME_TARGET_MAX]; /* that is current now; "" if not known */
     char replaced[BACKUP_NAME_MAX]; /* the folder with the replaced data; "" if they were removed */
-    char settings
-        [FAULT_MAX]; /* what has changed in them and where the replaced files are; "" for nothing */
+    /* what has changed in them and where the replaced files are; "" for nothing */
+    char settings[FAULT_MAX];
     char folder[FAULT_MAX]; /* likewise for the version's folder */
     bool has_other_genesis; /* the node's is not the one with which the backup was made */
     bool is_used_up;        /* the backup no longer exists */
-    bool
-        was_interrupted; /* and an earlier restore, which is finished now, has used it up; nothing else is known */
+    /* and an earlier restore, which is finished now, has used it up; nothing else is known */
+    bool was_interrupted;
 };
 
 /* Restores the data, settings and version that the request specifies, as one change. It takes the

@@ -24,7 +24,8 @@ struct restored_folder {
     char number[16]; /* ends NAME */
 };
 
-/* Fills in the folder with this index, DATA or a part outside of the data. Returns false if the node has none. */
+/* Fills in the folder with this index, DATA or a part outside of the data. Returns false if the
+ * node has none. */
 static bool find_folder(const struct backup *backup, unsigned index, struct restored_folder *folder)
 {
     struct place_outside *place = &folder->place;

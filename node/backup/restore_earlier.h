@@ -1,10 +1,12 @@
-/* Finishes a restore that an earlier release has begun. It had no record; the name of a folder told how far it had got:
+/* Finishes a restore that an earlier release has begun. It had no record; the name of a folder told
+ * how far it had got:
  *
  *     FOLDER/.stagger-backups/NAME.part   what is to be in FOLDER
  *                            /NAME.out    the same, while what FOLDER holds moves to NAME
  *                            /NAME.in     the same, while it moves to FOLDER
  *
- * NAME is data-replaced-STAMP for the data, and that with "-INDEX" for a part outside of them. All were copied before the first one moved.
+ * NAME is data-replaced-STAMP for the data, and that with "-INDEX" for a part outside of them. All
+ * were copied before the first one moved.
  */
 #ifndef STAGGER_NODE_BACKUP_RESTORE_EARLIER_H
 #define STAGGER_NODE_BACKUP_RESTORE_EARLIER_H

@@ -1,4 +1,5 @@
-/* Builds the replacement of one folder of the node, in the first way for which there is room (restore.h). */
+/* Builds the replacement of one folder of the node, in the first way for which there is room
+ * (restore.h). */
 #include "node/backup/restore_plan.h"
 
 #include <errno.h>
@@ -141,8 +142,8 @@ static bool exclude_moved_databases(const struct restore_plan *plan, struct exce
     return fits;
 }
 
-/* Lists the entries of a folder that cannot be replaced as a whole: those that lead to the key, the signing state or a mount, and moved
- * databases. */
+/* Lists the entries of a folder that cannot be replaced as a whole: those that lead to the key, the
+ * signing state or a mount, and moved databases. */
 static bool find_exceptions(const struct restore_plan *plan, const struct plan_folder *folder,
                             struct exceptions *all, struct fault *fault)
 {

@@ -1,5 +1,6 @@
-/* Finds where the parts of a backup belong that lie outside of the data (places.h). The node's layout can have changed since the backup, and
- * a part has to go where the node will look for it after the restore. */
+/* Finds where the parts of a backup belong that lie outside of the data (places.h). The node's
+ * layout can have changed since the backup, and a part has to go where the node will look for it
+ * after the restore. */
 #include "node/backup/restore_plan.h"
 
 #include <fcntl.h>
@@ -50,7 +51,8 @@ static bool follow_saved_link(const struct restore_plan *plan, const char *name,
     return realpath(path, target) != NULL;
 }
 
-/* The link returns only where the node has one, or has lost it. In a different node's backup it points to that node's database. */
+/* The link returns only where the node has one, or has lost it. In a different node's backup it
+ * points to that node's database. */
 bool plan_replaces_link_by_files(const struct restore_plan *plan, const char *name,
                                  char source[PATH_MAX])
 {
@@ -74,11 +76,10 @@ static bool find_linked_place(const struct restore_plan *plan, struct place_outs
     int OPENED data = disk_folder(plan->backup->data, NULL);
     return (!disk_link(data, name, text, sizeof text) &&
             follow_saved_link(plan, name, place->path)) ||
-           fault_set(
-               fault,
-               "data/%s points to %.200s, which is not a folder outside of the data; mount its disk, "
-               "or create the folder",
-               name, text);
+           fault_set(fault,
+                     "data/%s points to %.200s, which is not a folder outside of the data; "
+                     "mount its disk, or create the folder",
+                     name, text);
 }
 
 /* --- parts that a setting names --- */
@@ -119,8 +120,8 @@ static bool check_db_dir_is_saved(const struct restore_plan *plan,
     return !has_moved || plan->request->is_forced || does_setting_change(plan, place->name) ||
            fault_set(
                fault,
-               "db_dir is %.150s now, and the backup has those databases in the data; pass --settings to "
-               "restore that setting too, or --force to leave them as they are",
+               "db_dir is %.150s now, and the backup has those databases in the data; "
+               "pass --settings to restore that setting too, or --force to leave them as they are",
                place->path);
 }
 
@@ -188,10 +189,10 @@ static bool find_place(const struct restore_plan *plan, struct place_outside *pl
     if (place_outside(backup->tree.home, backup->data, place->index, place))
         return true;
     if (!place->is_setting)
-        return fault_set(
-            fault,
-            "the backup has %s, and %.150s/%s is not a folder outside of the data; is its disk mounted?",
-            place->name, backup->tree.home, place->name);
+        return fault_set(fault,
+                         "the backup has %s, and %.150s/%s is not a folder outside of the data; "
+                         "is its disk mounted?",
+                         place->name, backup->tree.home, place->name);
     return fault_set(
         fault,
         "the backup has %s outside of the data, and the node's settings no longer do; set it in "

@@ -1,5 +1,5 @@
-/* Holds the plan of a restore while it is built. restore.c and restore_places.c say which folders are replaced, and
- * restore_folder.c how each one is. */
+/* Holds the plan of a restore while it is built. restore.c and restore_places.c say which folders
+ * are replaced, and restore_folder.c how each one is. */
 #ifndef STAGGER_NODE_BACKUP_RESTORE_PLAN_H
 #define STAGGER_NODE_BACKUP_RESTORE_PLAN_H
 
@@ -38,7 +38,8 @@ struct restore_plan {
     size_t disk_count;
 };
 
-/* Two folders on the disk of what is replaced: one for the replacement, one for what it replaces. */
+/* Two folders on the disk of what is replaced: one for the replacement, one for what it
+ * replaces. */
 struct plan_site {
     char staged[PATH_MAX];
     char aside[PATH_MAX];      /* its final name */

@@ -1,5 +1,6 @@
-/* Checks long before an upgrade that there are disk space and rights for a backup, since everyone waits for it once the chain has
- * halted. The check is repeated, as disks fill up, and runs on a thread (node/backup/backup_run.h). */
+/* Checks long before an upgrade that there are disk space and rights for a backup, since everyone
+ * waits for it once the chain has halted. The check is repeated, as disks fill up, and runs on a
+ * thread (node/backup/backup_run.h). */
 #ifndef STAGGER_NODE_BACKUP_SPACE_CHECK_H
 #define STAGGER_NODE_BACKUP_SPACE_CHECK_H
 

@@ -1,8 +1,10 @@
-/* The record of a change is a list of texts that each end with a zero byte, since a path can hold any other one:
+/* The record of a change is a list of texts that each end with a zero byte, since a path can hold
+ * any other one:
  *
  *     stagger-restore-1  SIGNED_HEIGHT  KIND FROM TO  KIND FROM TO  ""  NAME ...
  *
- * The short form repeats the previous step for a different entry. A database on a disk of its own can have a million of them.
+ * The short form repeats the previous step for a different entry. A database on a disk of its own
+ * can have a million of them.
  */
 #include "node/backup/swap.h"
 
@@ -49,7 +51,8 @@ void swap_add(struct swap *swap, enum swap_kind kind, const char *from, const ch
     swap->steps[swap->count++] = step;
 }
 
-/* Adds the step for one entry from `folder` to the folder `other`. Returns false if a path is too long. */
+/* Adds the step for one entry from `folder` to the folder `other`. Returns false if a path is too
+ * long. */
 static bool add_entry(struct swap *swap, enum swap_kind kind, const char *folder, const char *name,
                       const char *other)
 {
@@ -384,7 +387,8 @@ static struct progress count_progress(const struct swap *swap)
     return progress;
 }
 
-/* Returns whether anything but this change has written to the steps' files since the record was `written`. */
+/* Returns whether anything but this change has written to the steps' files since the record was
+ * `written`. */
 static bool has_foreign_changes(const struct swap *swap, struct timespec written)
 {
     for (size_t i = 0; i < swap->count; i++)
@@ -430,7 +434,8 @@ static bool has_emptied_backup(const struct swap *swap, const char *backup)
     return false;
 }
 
-/* Renames a backup that has lost entries to the node to remains-of-NAME: it must not look complete, but the rest is kept. */
+/* Renames a backup that has lost entries to the node to remains-of-NAME: it must not look complete,
+ * but the rest is kept. */
 static bool retire_used_backup(const struct swap *swap, struct fault *fault)
 {
     char remains[PATH_MAX + sizeof REMAINS];

@@ -1,12 +1,14 @@
-/* Carries out one change of a node's files, over all folders and disks, so that it survives a kill at any point (invariants `whole` and `nothing-lost`).
+/* Carries out one change of a node's files, over all folders and disks, so that it survives a kill
+ * at any point (invariants `whole` and `nothing-lost`).
  *
  *     swap_create_folder() ...   the replacement is built in folders of its own     HOME/.stagger-restore lists these folders
  *     swap_add() ...             the steps that put it in place
  *     swap_commit()              the steps are recorded, and carried out            HOME/.stagger-restore lists the steps
  *                                what is no longer needed is removed                HOME/.stagger-restore.done
  *
- * No node is started while the record exists. swap_settle() finishes what a killed process has left: every step shows by its own files
- * whether it was done. If a step fails before anything is irreversible, all steps are undone.
+ * No node is started while the record exists. swap_settle() finishes what a killed process has
+ * left: every step shows by its own files whether it was done. If a step fails before anything is
+ * irreversible, all steps are undone.
  *
  * A record is never finished over files that a node or a person has changed since it was written:
  *
@@ -14,7 +16,8 @@
  *     some, and the validator signed  the node works with these files: the change is dropped, and every piece is kept
  *     some                            nobody can tell what is whole: the record stays until a person decides
  *
- * If a change is dropped after entries have moved out of a backup, the rest of it is kept as remains-of-data-backup-....
+ * If a change is dropped after entries have moved out of a backup, the rest of it is kept as
+ * remains-of-data-backup-....
  *
  * All of it happens while the caller holds the node's lock (backup_lock()).
  */
@@ -29,18 +32,23 @@
 #include "node/backup/tree_compare.h"
 #include "proto/base/fault.h"
 
-/* Steps are carried out in the order of their kinds, and otherwise in the order in which they were added. */
+/* Steps are carried out in the order of their kinds, and otherwise in the order in which they were
+ * added. */
 enum swap_kind {
-    SWAP_OPEN,     /* the folder for what is replaced gets its final name */
-    SWAP_OUT,      /* an entry of the node moves to that folder */
-    SWAP_SHARE,    /* or it gets a second name there, so that it is never missing */
-    SWAP_IN,       /* its replacement moves to the node */
-    SWAP_EXCHANGE, /* NAME.part and the data folder change places at once, but for the signing state; NAME holds the old data then */
-    SWAP_DISCARD, /* an entry of the node is removed, because the folder `to` has its replacement and there is no room for both */
-    SWAP_COPY,    /* that replacement is copied to the node */
-    SWAP_LINK,    /* a link replaces that of the node */
-    SWAP_RETIRE,  /* a backup whose entries have moved to the node loses its name */
-    SWAP_DROP,    /* a folder that was needed for the change is removed */
+    SWAP_OPEN,  /* the folder for what is replaced gets its final name */
+    SWAP_OUT,   /* an entry of the node moves to that folder */
+    SWAP_SHARE, /* or it gets a second name there, so that it is never missing */
+    SWAP_IN,    /* its replacement moves to the node */
+    /* NAME.part and the data folder change places at once, but for the signing state; NAME holds
+     * the old data then */
+    SWAP_EXCHANGE,
+    /* an entry of the node is removed, because the folder `to` has its replacement and there is no
+     * room for both */
+    SWAP_DISCARD,
+    SWAP_COPY,   /* that replacement is copied to the node */
+    SWAP_LINK,   /* a link replaces that of the node */
+    SWAP_RETIRE, /* a backup whose entries have moved to the node loses its name */
+    SWAP_DROP,   /* a folder that was needed for the change is removed */
     SWAP_KIND_COUNT,
 };
 
@@ -58,9 +66,8 @@ struct swap {
     size_t count, room;
     uint64_t signed_height; /* when the steps were recorded */
     bool is_resumed; /* the files are a mixture already, so a step that fails is not undone */
-    char used_up
-        [NAME_MAX +
-         1]; /* the backup that became the data in a change that swap_settle() has finished; or "" */
+    /* the backup that became the data in a change that swap_settle() has finished; or "" */
+    char used_up[NAME_MAX + 1];
 };
 
 /* Creates a working folder with a mark file (marked.h), and returns it open; -1 with a fault. It
@@ -76,7 +83,8 @@ MUST_CHECK bool swap_add_entries(struct swap *swap, enum swap_kind kind,
                                  const struct tree_part *listed, const char *other,
                                  struct fault *fault);
 
-/* Records the steps and carries them out. After a fault the node's files are as before, unless swap_is_pending(). Frees the steps. */
+/* Records the steps and carries them out. After a fault the node's files are as before, unless
+ * swap_is_pending(). Frees the steps. */
 MUST_CHECK bool swap_commit(struct swap *swap, struct fault *fault);
 
 /* Removes what was built for a change that is not committed. Frees the steps. */

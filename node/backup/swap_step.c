@@ -58,8 +58,8 @@ static bool rename_entry(const char *from, const char *to, struct fault *fault)
            fault_set(fault, "%.250s cannot be moved: %s", from, strerror(errno));
 }
 
-/* Checks that the parent folder of `path` exists. Only then does a missing entry mean that its step is done: the disk might not be
- * mounted. */
+/* Checks that the parent folder of `path` exists. Only then does a missing entry mean that its step
+ * is done: the disk might not be mounted. */
 static bool check_folder_of(const char *path, struct fault *fault)
 {
     struct split_path parts;
@@ -70,7 +70,8 @@ static bool check_folder_of(const char *path, struct fault *fault)
 
 /* --- entries that move --- */
 
-/* Moves an entry of the node aside, or hard-links it there for SWAP_SHARE. Without hard links, a shared entry moves too. */
+/* Moves an entry of the node aside, or hard-links it there for SWAP_SHARE. Without hard links, a
+ * shared entry moves too. */
 static bool put_entry_aside(const struct swap_step *step, struct fault *fault)
 {
     if (!check_folder_of(step->to, fault))
@@ -100,8 +101,8 @@ static bool is_exchanged(const struct swap_step *step)
     return !exists_in(step->from, MARK_NAME);
 }
 
-/* Puts the present signing state into the staged data, as a hard link if possible. That needs no room, and is safe because the node
- * replaces the file and never writes into it. */
+/* Puts the present signing state into the staged data, as a hard link if possible. That needs no
+ * room, and is safe because the node replaces the file and never writes into it. */
 static bool bring_signing_state(const struct swap_step *step, struct fault *fault)
 {
     int OPENED data = disk_folder(step->to, fault);
@@ -149,8 +150,8 @@ static bool put_old_data_aside(const struct swap_step *step, const char *aside, 
         return false;
     if (!exists_in(step->to, MARK_NAME))
         return true;
-    if (!swap_step_sync(step,
-                        fault)) /* a power cut must not keep the deletion without the exchange */
+    /* a power cut must not keep the deletion without the exchange */
+    if (!swap_step_sync(step, fault))
         return false;
     int OPENED old = disk_folder(aside, fault);
     int OPENED data = old < 0 ? -1 : disk_folder(step->to, fault);
@@ -178,7 +179,8 @@ static bool exchange_data(const struct swap_step *step, struct fault *fault)
 
 /* --- where there is no room for both --- */
 
-/* Removes an entry of the node to make room, but only while the folder with its replacement exists. */
+/* Removes an entry of the node to make room, but only while the folder with its replacement
+ * exists. */
 static bool discard_entry(const struct swap_step *step, struct fault *fault)
 {
     if (!path_exists(step->to))

@@ -1,4 +1,5 @@
-/* Carries out the single steps of a change of the node's files, for swap.c. Each can be repeated after a kill. */
+/* Carries out the single steps of a change of the node's files, for swap.c. Each can be repeated
+ * after a kill. */
 #ifndef STAGGER_NODE_BACKUP_SWAP_STEP_H
 #define STAGGER_NODE_BACKUP_SWAP_STEP_H
 
@@ -9,7 +10,8 @@
 /* Returns whether the step changes a file that the node uses. */
 bool swap_step_is_live(const struct swap_step *step);
 
-/* Returns whether the step's files show that it was done. Steps that copy or discard never do: they are repeated as a whole. */
+/* Returns whether the step's files show that it was done. Steps that copy or discard never do: they
+ * are repeated as a whole. */
 bool swap_step_is_done(const struct swap_step *step);
 
 /* Returns whether anything but this restore has written to the node's file or folder that the step
@@ -19,7 +21,8 @@ bool swap_step_is_touched(const struct swap_step *step, struct timespec moment);
 /* Returns whether `next` does the same as `step` for a different entry of the same folders. */
 bool swap_step_is_like(const struct swap_step *step, const struct swap_step *next);
 
-/* Does `count` steps of the kind SWAP_COPY that are like each other. They are made durable together, which is much faster. */
+/* Does `count` steps of the kind SWAP_COPY that are like each other. They are made durable
+ * together, which is much faster. */
 MUST_CHECK bool swap_steps_copy(const struct swap *swap, const struct swap_step *steps,
                                 size_t count, struct fault *fault);
 

@@ -1,4 +1,5 @@
-/* Removes old backups and replaced data (invariant `nothing-lost`). Only folders with this node's mark are ever considered. */
+/* Removes old backups and replaced data (invariant `nothing-lost`). Only folders with this node's
+ * mark are ever considered. */
 #include "node/backup/backup.h"
 
 #include <fcntl.h>
@@ -27,7 +28,8 @@ struct copies {
     int folder;
     char (*names)[BACKUP_NAME_MAX];
     size_t count;
-    /* These are backups among them, or NULL. The node worked before the good one, and was not known to be stuck before the usable one. */
+    /* These are backups among them, or NULL. The node worked before the good one, and was not known
+     * to be stuck before the usable one. */
     const char *latest, *latest_usable, *latest_good;
 };
 

@@ -144,7 +144,8 @@ static uint64_t hash_text(uint64_t hash, const char *text)
     return hash;
 }
 
-/* Adds an entry's hash to the sum at `owner`. A sum does not depend on the order in which a folder lists its entries. */
+/* Adds an entry's hash to the sum at `owner`. A sum does not depend on the order in which a folder
+ * lists its entries. */
 static bool add_to_fingerprint(void *owner, const struct entry *entry)
 {
     char facts[PATH_MAX];

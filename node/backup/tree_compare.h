@@ -1,5 +1,5 @@
-/* Reads whole folders: whether they have changed, whether two are the same, and how much room they take. No link is followed,
- * except by the functions for versions. */
+/* Reads whole folders: whether they have changed, whether two are the same, and how much room they
+ * take. No link is followed, except by the functions for versions. */
 #ifndef STAGGER_NODE_BACKUP_TREE_COMPARE_H
 #define STAGGER_NODE_BACKUP_TREE_COMPARE_H
 
@@ -7,7 +7,8 @@
 #include <stdint.h>
 #include <time.h>
 
-/* Begins the names under which a version's copy keeps its links (linked_program.h). They never count. */
+/* Begins the names under which a version's copy keeps its links (linked_program.h). They never
+ * count. */
 #define TREE_SAVED_LINK ".stagger-link-"
 
 /* A folder, and which names at its top count (tree_takes()). */
@@ -16,8 +17,8 @@ struct tree_part {
     const char *const *without, *const *only;
 };
 
-/* Returns a hash of the names, sizes and modification times of all files, and of where links point. It is 0 for a folder that is empty or
- * missing. */
+/* Returns a hash of the names, sizes and modification times of all files, and of where links point.
+ * It is 0 for a folder that is empty or missing. */
 uint64_t tree_fingerprint(const struct tree_part *part);
 
 /* Returns the same for a version's folder, in which a linked program counts as the file itself. */

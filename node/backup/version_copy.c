@@ -34,7 +34,8 @@ bool version_find_folder(const struct cosmovisor *tree, const char *version,
     return true;
 }
 
-/* Writes the path of the files in the copy `name`, and returns whether it is one of this version. */
+/* Writes the path of the files in the copy `name`, and returns whether it is one of this
+ * version. */
 static bool find_copy(const struct cosmovisor *tree, const char *name, const char *version,
                       char path[COSMOVISOR_PATH_MAX])
 {
@@ -124,7 +125,8 @@ bool version_needs_trial_copy(const struct cosmovisor *tree, const char *version
            version_has_run(tree, 0);
 }
 
-/* Renames the copy `from` in the open folder `store` to `to`. What was there becomes running.old. */
+/* Renames the copy `from` in the open folder `store` to `to`. What was there becomes
+ * running.old. */
 static bool replace_copy(int store, const char *from, const char *to, struct fault *fault)
 {
     return ((renameat(store, to, store, COPY_OLD) == 0 || errno == ENOENT) &&
@@ -140,7 +142,8 @@ static bool has_only_trial_copy(const struct cosmovisor *tree)
            find_copy(tree, TRIAL_COPY, version, path);
 }
 
-/* Replaces the copy `name` with the copy from the trial if `takes_trial_copy` is set, and otherwise with a new one. */
+/* Replaces the copy `name` with the copy from the trial if `takes_trial_copy` is set, and otherwise
+ * with a new one. */
 static bool save_copy(const struct backup *backup, const char *name, bool takes_trial_copy,
                       struct fault *fault)
 {

@@ -3,11 +3,12 @@
  *     HOME/cosmovisor/.stagger-backups/running/.stagger     the version's name
  *                                             /folder/      its binary, libraries and whatever else is there
  *
- * Chains' guides install a patch in the folder of the running version, so by the time of the restart its name no longer leads to what ran.
- * The copy is made while the node runs and no version is on trial, and a rollback restores the folder from it.
+ * Chains' guides install a patch in the folder of the running version, so by the time of the
+ * restart its name no longer leads to what ran. The copy is made while the node runs and no version
+ * is on trial, and a rollback restores the folder from it.
  *
- * During a trial `running` is the previous version. The new one is copied to `on-trial`, which becomes `running` when it has passed: its
- * folder can be patched before that.
+ * During a trial `running` is the previous version. The new one is copied to `on-trial`, which
+ * becomes `running` when it has passed: its folder can be patched before that.
  */
 #ifndef STAGGER_NODE_BACKUP_VERSION_COPY_H
 #define STAGGER_NODE_BACKUP_VERSION_COPY_H
@@ -39,19 +40,20 @@ bool version_is_patched(const struct cosmovisor *tree, const char *version);
  * cosmovisor/current has changed since. */
 bool version_has_run(const struct cosmovisor *tree, int64_t least_ms);
 
-/* Saves a copy of cosmovisor's current version for a rollback, and replaces the previous copy. A version's first copy is the one from its
- * trial, if that exists. */
+/* Saves a copy of cosmovisor's current version for a rollback, and replaces the previous copy. A
+ * version's first copy is the one from its trial, if that exists. */
 MUST_CHECK bool version_copy_make(const struct backup *backup, struct fault *fault);
 
 /* Returns whether the folder of the version on trial holds what the node runs, and no copy does. */
 bool version_needs_trial_copy(const struct cosmovisor *tree, const char *version);
 
-/* Saves a copy of the current version while it is on trial, and keeps that of the previous version. */
+/* Saves a copy of the current version while it is on trial, and keeps that of the previous
+ * version. */
 MUST_CHECK bool version_copy_make_for_trial(const struct backup *backup, struct fault *fault);
 
-/* Saves a copy of the current version if the node has run it and the agent has not made one yet, before
- * its files are replaced. It is built in the open folder `draft` of the tree, since the agent might be
- * making its own. A copy of a different version stays: it can be the way back. */
+/* Saves a copy of the current version if the node has run it and the agent has not made one yet,
+ * before its files are replaced. It is built in the open folder `draft` of the tree, since the
+ * agent might be making its own. A copy of a different version stays: it can be the way back. */
 MUST_CHECK bool version_copy_make_if_missing(const struct cosmovisor *tree, int draft,
                                              struct fault *fault);
 

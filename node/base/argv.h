@@ -1,4 +1,5 @@
-/* Builds a command line word by word, most often for one of our own commands that runs as a child process. */
+/* Builds a command line word by word, most often for one of our own commands that runs as a child
+ * process. */
 #ifndef STAGGER_NODE_ARGV_H
 #define STAGGER_NODE_ARGV_H
 
@@ -21,10 +22,12 @@ __attribute__((format(printf, 2, 3))) void argv_add(struct argv *words, const ch
  * file has been replaced since, then `command` and its subcommand `part`. */
 void argv_add_own_command(struct argv *words, const char *command, const char *part);
 
-/* Returns an array of `program` followed by `words`. The caller frees the array; the strings are borrowed. */
+/* Returns an array of `program` followed by `words`. The caller frees the array; the strings are
+ * borrowed. */
 char **argv_join(char *program, char *const *words);
 
-/* Returns a deep copy of `words` in one allocation, to be freed, with room for one more pointer. Returns NULL for NULL. */
+/* Returns a deep copy of `words` in one allocation, to be freed, with room for one more pointer.
+ * Returns NULL for NULL. */
 char **argv_copy(char *const *words);
 
 #endif

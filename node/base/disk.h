@@ -39,8 +39,8 @@ const char *disk_next(DIR *list);
 /* Returns how many descriptors this process has open, or -1 if /proc cannot be read. */
 int64_t disk_count_open_files(void);
 
-/* Returns the id of the mount that holds a path, or the folder itself if the path is ""; 0 if the kernel does not tell. No hard link or
- * rename leaves a mount, even within one file system. */
+/* Returns the id of the mount that holds a path, or the folder itself if the path is ""; 0 if the
+ * kernel does not tell. No hard link or rename leaves a mount, even within one file system. */
 uint64_t disk_mount_id(int folder, const char *path);
 
 /* Sets the fault to "what: " and the text of errno. Returns false. */
@@ -67,10 +67,12 @@ uint64_t disk_fingerprint_file(const char *path);
 /* Returns whether both paths refer to the same file or folder. */
 bool disk_same(const char *one, const char *other);
 
-/* Reads the target of a symbolic link. Returns false with "" if the path is not a link, or the target does not fit. */
+/* Reads the target of a symbolic link. Returns false with "" if the path is not a link, or the
+ * target does not fit. */
 bool disk_link(int folder, const char *path, char *text, size_t room);
 
-/* Reads the beginning of a small file with one read(). Returns false with "" if there is nothing. */
+/* Reads the beginning of a small file with one read(). Returns false with "" if there is
+ * nothing. */
 bool disk_text(const char *path, char *text, size_t room);
 
 /* Reads the first line of a small file; "" if there is none. */
@@ -80,7 +82,8 @@ void disk_read_first_line(const char *path, char *line, size_t room);
  * size. */
 uint64_t disk_spare_bytes(const struct statvfs *disk);
 
-/* Checks that `bytes` more can be written to the disk of an open file, and leave the node its spare room. */
+/* Checks that `bytes` more can be written to the disk of an open file, and leave the node its spare
+ * room. */
 MUST_CHECK bool disk_has_room(int fd, uint64_t bytes, struct fault *fault);
 
 #endif

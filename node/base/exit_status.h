@@ -1,4 +1,5 @@
-/* Defines the exit statuses that all commands of node/ share. The agent answers with them too (node/guide/COMMANDS.md).
+/* Defines the exit statuses that all commands of node/ share. The agent answers with them too
+ * (node/guide/COMMANDS.md).
  *
  *     0  done
  *     1  a usage, configuration or key error; nothing was sent

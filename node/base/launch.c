@@ -39,7 +39,8 @@ bool launch_is_shell(const char *line)
     return launch_is_one_of(line, shells);
 }
 
-/* Returns whether `word` is the subcommand with which the line's program starts a node. Story and Omni use `run`. */
+/* Returns whether `word` is the subcommand with which the line's program starts a node. Story and
+ * Omni use `run`. */
 static bool is_start_command(const char *line, const char *word)
 {
     static const char *const comet[] = {"cometbft", "tendermint", NULL};
@@ -63,8 +64,9 @@ bool launch_starts_node(const char *line)
     return is_start_command(line, rest);
 }
 
-/* Some programs with a `start` subcommand only start a node as a different process. Those that change the user look like one if a flag
- * comes before the command, and that user's options would be believed because root runs them. */
+/* Some programs with a `start` subcommand only start a node as a different process. Those that
+ * change the user look like one if a flag comes before the command, and that user's options would
+ * be believed because root runs them. */
 bool launch_is_node(const char *line)
 {
     static const char *const starters[] = {"scaller",   "cosmovisor", "docker",  "podman",

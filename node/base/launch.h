@@ -11,7 +11,8 @@
 
 #include <stdbool.h>
 
-/* Returns whether the command line is that of a node itself, and not of a program that starts one. */
+/* Returns whether the command line is that of a node itself, and not of a program that starts
+ * one. */
 bool launch_is_node(const char *line);
 
 /* Returns whether the command line runs a node, or a program that starts one. */

@@ -109,7 +109,8 @@ struct listed_lock {
     unsigned long long inode;
 };
 
-/* Skips the lines of processes that only wait for a lock. Returns false at the end, or if `locks` is NULL. */
+/* Skips the lines of processes that only wait for a lock. Returns false at the end, or if `locks`
+ * is NULL. */
 static bool read_next_lock(FILE *locks, struct listed_lock *lock)
 {
     char line[200];
@@ -176,7 +177,8 @@ bool lock_summary_may_have(const struct lock_summary *summary, const struct stat
     return summary->has_inode[about->st_ino % LOCK_SUMMARY_SIZE];
 }
 
-/* Tries flock() without waiting, and returns true if another holder prevents it. Otherwise the lock is kept. */
+/* Tries flock() without waiting, and returns true if another holder prevents it. Otherwise the lock
+ * is kept. */
 static bool is_flock_refused(int fd, int kind)
 {
     return flock(fd, kind | LOCK_NB) != 0 && errno == EWOULDBLOCK;

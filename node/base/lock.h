@@ -1,8 +1,9 @@
 /* Provides file locks with which an untrusted user (a "stranger") cannot keep us waiting.
  *
- * Whoever can read a file or a folder can lock it. So a lock counts only if its holder could have changed what it guards: root, our own
- * user, the owner, and those who can write to it. /proc/locks tells who holds it, but not across containers or with a hidden /proc. A folder
- * therefore has two locks:
+ * Whoever can read a file or a folder can lock it. So a lock counts only if its holder could have
+ * changed what it guards: root, our own user, the owner, and those who can write to it. /proc/locks
+ * tells who holds it, but not across containers or with a hidden /proc. A folder therefore has two
+ * locks:
  *
  *     FOLDER/.stagger.lock    mode 0600, there only while it is held. Whoever holds it counts
  *     FOLDER itself           for earlier releases, and for those who cannot write to the folder. A stranger's is ignored
@@ -43,7 +44,8 @@ bool lock_is_held(int fd);
 pid_t lock_find_holder(const struct stat *about, bool alone);
 
 /* Tells roughly which files had a lock at one moment, in the same room however many there were.
- * Each lock_find_holder() reads all locks of the host, so a search among many files asks this first. */
+ * Each lock_find_holder() reads all locks of the host, so a search among many files asks this
+ * first. */
 struct lock_summary {
     bool has_inode[LOCK_SUMMARY_SIZE]; /* by the remainder of its number */
 };

@@ -4,10 +4,12 @@
  *     data-backup-2026-12-18T150402Z/.stagger      genesis                 a label, such as the version of a backup
  *                                                  /var/lib/dcl/data       the data folder of the node that it was made for
  *
- * A name proves nothing: operators make copies with similar names, and nodes share disks. So a folder is removed only if it has this
- * node's mark. A hidden name with ".stagger" in it counts as a mark, because such folders lie in the node's own home.
+ * A name proves nothing: operators make copies with similar names, and nodes share disks. So a
+ * folder is removed only if it has this node's mark. A hidden name with ".stagger" in it counts as
+ * a mark, because such folders lie in the node's own home.
  *
- * The mark is the first thing in a new folder and the last thing to go, so a process that is killed leaves a marked folder or an empty one.
+ * The mark is the first thing in a new folder and the last thing to go, so a process that is killed
+ * leaves a marked folder or an empty one.
  */
 #ifndef STAGGER_NODE_BASE_MARKED_H
 #define STAGGER_NODE_BASE_MARKED_H
@@ -27,12 +29,14 @@ struct mark {
 /* The node for which folders are made and removed. */
 struct mark_owner {
     const char *data; /* its data folder, without links */
-    /* Other nodes can use the same place. A mark whose data folder does not exist might then belong to a disk that is not mounted, or to
-     * a container. Elsewhere it is this node's mark, from before its home was moved. */
+    /* Other nodes can use the same place. A mark whose data folder does not exist might then belong
+     * to a disk that is not mounted, or to a container. Elsewhere it is this node's mark, from
+     * before its home was moved. */
     bool shares_place;
 };
 
-/* For entries that need no mark because the same is in a second place: the caller has that copy, or is about to make it again. */
+/* For entries that need no mark because the same is in a second place: the caller has that copy, or
+ * is about to make it again. */
 extern const struct mark_owner marked_duplicate;
 
 /* Reads NAME/.stagger, the mark that says for which node stagger has made the folder. Returns

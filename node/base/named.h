@@ -7,7 +7,8 @@
  * and a file that cannot be opened: the file's reader reports that later. */
 void named_keep_file(const char *path);
 
-/* Opens a file for reading, or returns a new descriptor of the one that was kept for this path. -1 with errno. */
+/* Opens a file for reading, or returns a new descriptor of the one that was kept for this path. -1
+ * with errno. */
 int named_open_file(const char *path);
 
 /* Returns a path at which a library can open a small file: `path` itself, or /proc/self/fd/N of a

@@ -76,7 +76,8 @@ static char normalise_key_char(char c)
     return c == '-' || c == '.' ? '_' : (char)tolower((unsigned char)c);
 }
 
-/* Returns what follows the prefix `key` in `text`, or NULL. Case is ignored, and '-', '.' and '_' are alike. */
+/* Returns what follows the prefix `key` in `text`, or NULL. Case is ignored, and '-', '.' and '_'
+ * are alike. */
 static const char *skip_key(const char *text, const char *key)
 {
     for (; *key; key++, text++)
@@ -228,8 +229,9 @@ static bool is_user_of_home(uid_t user, const char *home)
     return false;
 }
 
-/* Returns whether a process can be this home's node. Anyone can choose a command line and open a file, so it has to be of the node's
- * user; or it is root's or our own user's, and has files of the home open. */
+/* Returns whether a process can be this home's node. Anyone can choose a command line and open a
+ * file, so it has to be of the node's user; or it is root's or our own user's, and has files of the
+ * home open. */
 static bool is_process_believed(pid_t pid, const char *home, const struct node_open_files *files)
 {
     uid_t user;
@@ -237,8 +239,9 @@ static bool is_process_believed(pid_t pid, const char *home, const struct node_o
            (is_user_of_home(user, home) || (files->is_of_home && (user == 0 || user == geteuid())));
 }
 
-/* Records the options of a process if it is this home's node. Of a different user's process, only the command line can be read.
- * This process is never the node, although it has the node's files open during a backup. */
+/* Records the options of a process if it is this home's node. Of a different user's process, only
+ * the command line can be read. This process is never the node, although it has the node's files
+ * open during a backup. */
 static void read_process_options(const char *pid, const char *home, struct words *args,
                                  struct words *more)
 {

@@ -1,4 +1,5 @@
-/* Finds the value of a node's option: a flag overrides a variable, which overrides its files (proto/base/node_config.h).
+/* Finds the value of a node's option: a flag overrides a variable, which overrides its files
+ * (proto/base/node_config.h).
  *
  *     seid start --db-dir /fast            SEID_DB_DIR=/fast            db-dir = "/fast"
  *
@@ -58,14 +59,17 @@ bool node_options_read_open_files(const char *process, const char *home,
  * databases. The path leads through /proc, so it holds for a container too. */
 bool node_options_find_data(int pid, char *path, size_t size);
 
-/* Finds an option of the node with this home, like node_config_value(), but in its flags and variables too. */
+/* Finds an option of the node with this home, like node_config_value(), but in its flags and
+ * variables too. */
 bool node_options_find_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_MAX]);
 
-/* Finds such an option only where it overrules the node's files: in a flag or variable of the running node, or of its next start. */
+/* Finds such an option only where it overrules the node's files: in a flag or variable of the
+ * running node, or of its next start. */
 bool node_options_find_override(const char *home, const char *key,
                                 char value[NODE_CONFIG_VALUE_MAX]);
 
-/* Makes the next search look at the node's process and unit again, and not at what was seen within the last minute. */
+/* Makes the next search look at the node's process and unit again, and not at what was seen within
+ * the last minute. */
 void node_options_forget(void);
 
 /* Returns the node's double_sign_check_height: it exits at its start if one of that many latest

@@ -5,7 +5,8 @@
 
 #include "node/base/lock.h"
 
-/* Returns the path of a package manager's lock that is held, and sets *pid to its holder; NULL if there is none. */
+/* Returns the path of a package manager's lock that is held, and sets *pid to its holder; NULL if
+ * there is none. */
 static const char *find_held_lock(pid_t *pid)
 {
     static const char *const usual[] = {"/var/lib/dpkg/lock-frontend", "/var/lib/dpkg/lock",

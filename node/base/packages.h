@@ -2,8 +2,9 @@
  * a kernel and of its initrd can leave a host that does
  * not start again.
  *
- * dpkg (with apt and unattended-upgrades), rpm (with dnf) and rpm-ostree lock a file for as long. /proc/locks shows the locks to
- * every user, where the files themselves can be opened by root alone. */
+ * dpkg (with apt and unattended-upgrades), rpm (with dnf) and rpm-ostree lock a file for as long.
+ * /proc/locks shows the locks to every user, where the files themselves can be opened by root
+ * alone. */
 #ifndef STAGGER_NODE_PACKAGES_H
 #define STAGGER_NODE_PACKAGES_H
 

@@ -35,7 +35,8 @@ static bool is_entry_private(const struct posix_acl_xattr_entry *entry, unsigned
     return tag == ACL_USER && (user == 0 || user == geteuid());
 }
 
-/* Returns whether the mode and the access list give rights only to the owner, root and our own user. */
+/* Returns whether the mode and the access list give rights only to the owner, root and our own
+ * user. */
 static bool is_file_private(int fd, const struct stat *about)
 {
     struct {
@@ -56,7 +57,8 @@ static bool is_file_private(int fd, const struct stat *about)
     return true;
 }
 
-/* Writes the path of an open file as a word for a shell, and returns that. It is a placeholder if the path is unknown or too long. */
+/* Writes the path of an open file as a word for a shell, and returns that. It is a placeholder if
+ * the path is unknown or too long. */
 static const char *write_path_word(int fd, char word[SHELL_TEXT_MAX])
 {
     char link[32], path[PATH_SHOWN_MAX + 1];

@@ -19,7 +19,8 @@ bool reason_is_crash(const char *line)
            text_starts_with(line, "fatal error: ");
 }
 
-/* Returns whether the line looks like cobra's usage text: "Usage:", an indented line, or "Use ... --help". */
+/* Returns whether the line looks like cobra's usage text: "Usage:", an indented line, or "Use ...
+ * --help". */
 static bool is_usage_line(const char *line)
 {
     return *line == ' ' || text_starts_with(line, "Use \"") || line[strlen(line) - 1] == ':';
@@ -52,8 +53,8 @@ void reason_follow(char *reason, size_t room, const char *coloured)
         (void)text_shown(line, reason, room);
 }
 
-/* Returns whether CometBFT only refuses to vote for a proposal in this line. The proposer can be the
- * one that is wrong. If this node is, it panics once the others have voted for the block. */
+/* Returns whether CometBFT only refuses to vote for a proposal in this line. The proposer can be
+ * the one that is wrong. If this node is, it panics once the others have voted for the block. */
 static bool is_rejected_proposal(const char *line)
 {
     return strstr(line, "prevoting nil") || strstr(line, "ProposalBlock is invalid");

@@ -1,4 +1,5 @@
-/* Picks the line of a program's output that best explains its exit. That is its last one, unless the program is written in Go:
+/* Picks the line of a program's output that best explains its exit. That is its last one, unless
+ * the program is written in Go:
  *
  *     panic: cannot open the state: no such file       <-- this one
  *
@@ -33,7 +34,8 @@ bool reason_is_crash(const char *line);
 
 enum failure_kind {
     FAILURE_NONE,
-    FAILURE_CONSENSUS, /* CometBFT has caught a panic: the node keeps answering, and takes no further block */
+    /* CometBFT has caught a panic: the node keeps answering, and takes no further block */
+    FAILURE_CONSENSUS,
     FAILURE_NEEDS_UPGRADE, /* at the height or time of a plan */
     FAILURE_WRONG_HASH,    /* its state differs from the chain's */
     FAILURE_DISK_FULL,
@@ -55,8 +57,8 @@ void failure_update_from_line(struct failure_line *found, const char *line);
  * refuses to vote for a proposed block. */
 void failure_update_from_rejection(struct failure_line *found, const char *line);
 
-/* Writes the name of the KIRA upgrade on the same data for which the node has halted. Returns false if
- * this failure is a different one. */
+/* Writes the name of the KIRA upgrade on the same data for which the node has halted. Returns false
+ * if this failure is a different one. */
 bool failure_read_switch_name(const struct failure_line *failure, char *name, size_t room);
 
 /* --- a remote signer --- */

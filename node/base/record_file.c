@@ -63,7 +63,8 @@ void record_load_text(const char *dir, enum record_part part, char *text, size_t
     json_decref(value);
 }
 
-/* Returns a new record. In place of a damaged one, each part counts as damaged until it is saved. */
+/* Returns a new record. In place of a damaged one, each part counts as damaged until it is
+ * saved. */
 static json_t *create_record(bool is_damaged)
 {
     json_t *file = json_pack("{s:i}", "version", VERSION);

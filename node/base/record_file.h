@@ -34,8 +34,8 @@ void record_load_text(const char *dir, enum record_part part, char *text, size_t
 MUST_CHECK bool record_save_part(const char *dir, enum record_part part, json_t *value,
                                  struct fault *fault);
 
-/* Returns whether the folder's disk has room for a further copy of the record. It changes no file, and
- * says yes if it cannot tell. */
+/* Returns whether the folder's disk has room for a further copy of the record. It changes no file,
+ * and says yes if it cannot tell. */
 bool record_has_room(const char *dir);
 
 #endif

@@ -111,7 +111,8 @@ static struct capabilities read_capabilities(void)
     return own;
 }
 
-/* A thread inherits its rights from the one that has started it, so the kernel is asked and nothing is remembered. */
+/* A thread inherits its rights from the one that has started it, so the kernel is asked and nothing
+ * is remembered. */
 struct rights_owner rights_find_present(void)
 {
     struct rights_owner present = {.uid = geteuid(), .gid = getegid()};
@@ -163,8 +164,8 @@ static bool keep_search_right(void)
 static bool switch_thread(struct rights_owner owner)
 {
     int death_signal = 0;
-    (void)find_user(
-        rights_find_present()); /* root's groups can be read only before they are given up */
+    /* root's groups can be read only before they are given up */
+    (void)find_user(rights_find_present());
     const struct rights_user *user = find_user(owner);
     (void)prctl(PR_GET_PDEATHSIG, &death_signal);
     bool good = syscall(SYS_setresuid, UNCHANGED, 0, UNCHANGED) == 0 &&
@@ -273,7 +274,8 @@ void rights_set_optional(bool is_optional)
     has_passed_over = has_passed_over && is_optional;
 }
 
-/* Switches this thread to that user. If that fails, it exits the process with a message, unless scopes are optional. */
+/* Switches this thread to that user. If that fails, it exits the process with a message, unless
+ * scopes are optional. */
 static void switch_or_exit(struct rights_owner owner)
 {
     struct fault fault;

@@ -1,5 +1,5 @@
-/* Decides what a thread may copy while it acts as a user but keeps root's right to read (rights.h). The kernel refuses nothing then,
- * and a link of that user's can lead to any file. */
+/* Decides what a thread may copy while it acts as a user but keeps root's right to read (rights.h).
+ * The kernel refuses nothing then, and a link of that user's can lead to any file. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -21,7 +21,8 @@ static bool is_same_file(const struct stat *one, const struct stat *other)
     return one->st_dev == other->st_dev && one->st_ino == other->st_ino;
 }
 
-/* Opens the folder in which the file with this path in /proc/self/fd really lies. Returns -1 if it lies in none. */
+/* Opens the folder in which the file with this path in /proc/self/fd really lies. Returns -1 if it
+ * lies in none. */
 static int open_real_folder(const char *descriptor, const struct stat *file)
 {
     char path[PATH_MAX];
@@ -36,7 +37,8 @@ static int open_real_folder(const char *descriptor, const struct stat *file)
     return fcntl(folder, F_DUPFD_CLOEXEC, 0);
 }
 
-/* Returns whether the way from a folder upwards reaches one of the present user's, or "/". Each step needs the right to search. */
+/* Returns whether the way from a folder upwards reaches one of the present user's, or "/". Each
+ * step needs the right to search. */
 static bool is_reachable(int folder)
 {
     struct stat here, above;
@@ -48,7 +50,8 @@ static bool is_reachable(int folder)
     return fstat(parent, &above) == 0 && (is_same_file(&here, &above) || is_reachable(parent));
 }
 
-/* Returns whether a folder is part of the admitted copy, and only root can have put anything into it. */
+/* Returns whether a folder is part of the admitted copy, and only root can have put anything into
+ * it. */
 static bool is_in_admitted_copy(int folder)
 {
     struct stat here, above;

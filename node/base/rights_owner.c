@@ -1,4 +1,5 @@
-/* Finds out whose rights a path needs (rights.h). Only a process that can be root asks, since no other has a choice. */
+/* Finds out whose rights a path needs (rights.h). Only a process that can be root asks, since no
+ * other has a choice. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -147,8 +148,9 @@ struct rights_owner rights_find_replacer(const char *path)
     return user;
 }
 
-/* Returns whether an agent that is root has made this lock. The owner of its folder can rename any file of root's to this name, but cannot
- * give it the line that an agent writes. On a full disk the lock stays empty, and must not have been renamed: that sets its ctime. */
+/* Returns whether an agent that is root has made this lock. The owner of its folder can rename any
+ * file of root's to this name, but cannot give it the line that an agent writes. On a full disk the
+ * lock stays empty, and must not have been renamed: that sets its ctime. */
 static bool is_lock_of_roots_agent(const char *path)
 {
     RIGHTS_AS(0);

@@ -176,7 +176,8 @@ static bool restrict_files(const struct sandbox *sandbox)
     (CLONE_NEWNS | CLONE_NEWCGROUP | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWUSER | CLONE_NEWPID |  \
      CLONE_NEWNET)
 
-/* It matches if the low half of the argument has `value` in the bits of `mask`; with a mask of 0 it always does. */
+/* It matches if the low half of the argument has `value` in the bits of `mask`; with a mask of 0 it
+ * always does. */
 struct call_rule {
     uint32_t call, action;
     uint32_t argument, mask, value;
@@ -221,7 +222,8 @@ static const uint32_t free_calls[] = {
 #endif
 };
 
-/* Landlock does not guard a file's mode, owner and times, and programs that copy files give up when they cannot set them. */
+/* Landlock does not guard a file's mode, owner and times, and programs that copy files give up when
+ * they cannot set them. */
 static const uint32_t pretended_calls[] = {
     SYS_fchmod, SYS_fchmodat, SYS_fchown, SYS_fchownat, SYS_utimensat,
 #ifdef __x86_64__
@@ -389,8 +391,9 @@ static bool drop_capabilities(void)
     return syscall(SYS_capset, &header, none) == 0;
 }
 
-/* Limits the writable memory of this process and of each child, unless it has a lower limit. Its address space stays unlimited, since Go
- * and Wasm runtimes reserve gigabytes of it that they never use. */
+/* Limits the writable memory of this process and of each child, unless it has a lower limit. Its
+ * address space stays unlimited, since Go and Wasm runtimes reserve gigabytes of it that they never
+ * use. */
 static bool restrict_memory(uint64_t bytes)
 {
     struct rlimit limit;

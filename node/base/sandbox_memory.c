@@ -27,7 +27,8 @@ uint64_t sandbox_memory_choose_limit(void)
     return share > SANDBOX_MEMORY_LEAST ? share : SANDBOX_MEMORY_LEAST;
 }
 
-/* Returns the memory of a process that the kernel cannot simply drop, as it can the pages of files. */
+/* Returns the memory of a process that the kernel cannot simply drop, as it can the pages of
+ * files. */
 static uint64_t measure_process(pid_t pid)
 {
     char path[64], text[TEXT_MAX];

@@ -1,5 +1,5 @@
-/* Builds a command for a person to type, as a list of words. A word can be anyone's text: it is quoted when the command is shown, so that a shell
- * reads it as that one word. */
+/* Builds a command for a person to type, as a list of words. A word can be anyone's text: it is
+ * quoted when the command is shown, so that a shell reads it as that one word. */
 #ifndef STAGGER_NODE_SHELL_H
 #define STAGGER_NODE_SHELL_H
 

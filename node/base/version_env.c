@@ -180,7 +180,8 @@ static bool add_library_folder(struct version_env *env, const struct version_pla
     return true;
 }
 
-/* Does the same for all folders that can have them. Those that are added last are searched first. */
+/* Does the same for all folders that can have them. Those that are added last are searched
+ * first. */
 static bool add_library_folders(struct version_env *env, const struct version_place *place)
 {
     char path[PATH_MAX];

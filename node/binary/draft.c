@@ -1,5 +1,6 @@
-/* Creates and removes drafts in cosmovisor's folder. Each command has its own, so that none waits for
- * another's download. A command holds a lock on its draft: one without a lock has been abandoned. */
+/* Creates and removes drafts in cosmovisor's folder. Each command has its own, so that none waits
+ * for another's download. A command holds a lock on its draft: one without a lock has been
+ * abandoned. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -15,8 +16,8 @@
 
 #define DRAFTS_MAX 64
 
-/* Opens and locks the folder `name` of the open tree. Returns -1 if a different process has it, or has
- * removed it in the meantime. */
+/* Opens and locks the folder `name` of the open tree. Returns -1 if a different process has it, or
+ * has removed it in the meantime. */
 static int claim_folder(int tree, const char *name)
 {
     struct stat ours, there;

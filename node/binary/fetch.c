@@ -103,8 +103,8 @@ static const char *format_source_key(const struct fetch_source *from, char key[K
     return key;
 }
 
-/* Writes what identifies the binary that a list specifies: its checksum, or else its address without
- * the query, which can be a token that changes. */
+/* Writes what identifies the binary that a list specifies: its checksum, or else its address
+ * without the query, which can be a token that changes. */
 static const char *format_listed_key(const struct plan_info_source *source, char key[KEY_MAX])
 {
     snprintf(key, KEY_MAX, "%s:%.600s", source->kind,
@@ -123,9 +123,9 @@ static bool find_plan_note(const struct cosmovisor *tree, const char *name,
     return true;
 }
 
-/* Reads the first line of bin/.plan of version `name` into `known`: the checksum or address by which a plan specified
- * that binary (format_source_key()). Returns false if the operator supplied the binary, or
- * installed it by hand so that there is no note. */
+/* Reads the first line of bin/.plan of version `name` into `known`: the checksum or address by
+ * which a plan specified that binary (format_source_key()). Returns false if the operator supplied
+ * the binary, or installed it by hand so that there is no note. */
 static bool read_plan_note(const struct cosmovisor *tree, const char *name, char known[KEY_MAX])
 {
     char path[COSMOVISOR_PATH_MAX];
@@ -316,8 +316,8 @@ enum fetch_listing fetch_recheck_list(const struct fetch *fetch, struct fault *f
 
 /* --- filling the draft --- */
 
-/* Checks that the binary in the draft is a whole script or ELF file for this machine. The fault leaves
- * out the draft's path, which is gone afterwards. */
+/* Checks that the binary in the draft is a whole script or ELF file for this machine. The fault
+ * leaves out the draft's path, which is gone afterwards. */
 static bool check_draft_binary(const struct fetch_draft *draft, struct fault *fault)
 {
     char path[COSMOVISOR_PATH_MAX];
@@ -376,8 +376,8 @@ static bool fill_draft(const struct fetch_draft *draft, struct fault *fault)
     return (draft->fetch->source.version ? build_into_draft : download_into_draft)(draft, fault);
 }
 
-/* Reads the plan's list again, and says what has come of it unless all is as before. Returns whether
- * the binary is withdrawn. */
+/* Reads the plan's list again, and says what has come of it unless all is as before. Returns
+ * whether the binary is withdrawn. */
 static bool recheck_list_aloud(const struct fetch *fetch)
 {
     struct fault why, line;
@@ -421,8 +421,8 @@ static bool is_tree_locked(const char *root)
 
 /* --- a dry run --- */
 
-/* Checks that the draft could be made and placed in cosmovisor's folder `root`. Root would first give
- * that folder to the home's owner, so only a read-only disk stops it. */
+/* Checks that the draft could be made and placed in cosmovisor's folder `root`. Root would first
+ * give that folder to the home's owner, so only a read-only disk stops it. */
 static bool check_tree_is_free(const struct fetch *fetch, const char *root, struct fault *fault)
 {
     int64_t until_ms = zclock_mono() + get_lock_wait_ms(fetch);

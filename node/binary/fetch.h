@@ -21,9 +21,9 @@
  *      came with a replaced binary goes with it, unless the operator replaces the binary alone.
  *   F6 A plan can point to a list of binaries or checksums, which its makers can change. The note
  *      also has what that list said, and a binary that it has withdrawn since is removed.
- *   F7 Nothing changes before the rename, which can be taken back until the draft is discarded. Only
- *      the rename is locked, so no command waits for another's download. A download that ends later
- *      leaves alone what has been put there in the meantime.
+ *   F7 Nothing changes before the rename, which can be taken back until the draft is discarded.
+ *      Only the rename is locked, so no command waits for another's download. A download that ends
+ *      later leaves alone what has been put there in the meantime.
  *   F8 A dry run makes the same draft in a temporary folder, and changes nothing in the tree. It
  *      builds no sources, since that runs programs.
  */
@@ -83,11 +83,12 @@ bool fetch_is_binary_outdated(const struct fetch *fetch);
  * that runs. Until the operator confirms the upgrade, it runs only in a sandbox. */
 bool fetch_is_from_plan(const struct cosmovisor *tree, const char *name);
 
-/* Returns whether the operator has supplied the installed binary, or has copied it over a download. */
+/* Returns whether the operator has supplied the installed binary, or has copied it over a
+ * download. */
 bool fetch_is_from_operator(const struct cosmovisor *tree, const char *name);
 
-/* Returns whether the installed binary was downloaded by way of a list that can change, and does not
- * run yet (F6). */
+/* Returns whether the installed binary was downloaded by way of a list that can change, and does
+ * not run yet (F6). */
 bool fetch_has_changeable_list(const struct fetch *fetch);
 
 #define FETCH_SAYS_WITHDRAWN                                                                       \
@@ -98,8 +99,8 @@ bool fetch_has_changeable_list(const struct fetch *fetch);
 
 enum fetch_listing { FETCH_LISTED, FETCH_WITHDRAWN, FETCH_LIST_UNREAD };
 
-/* Reads such a list again, and removes the binary if it is withdrawn. The fault says why the list is
- * unread. */
+/* Reads such a list again, and removes the binary if it is withdrawn. The fault says why the list
+ * is unread. */
 enum fetch_listing fetch_recheck_list(const struct fetch *fetch, struct fault *fault);
 
 /* Checks out the source's version into FOLDER/sources, and verifies that it is the expected
@@ -109,9 +110,9 @@ MUST_CHECK bool fetch_sources(const struct fetch *fetch, const char *folder, str
 /* Returns whether fetch_stage_version() would keep the installed binary, unless it is withdrawn. */
 bool fetch_keeps_binary(const struct fetch *fetch);
 
-/* Downloads or builds the version in a new draft; `path` receives the path that its binary has in the
- * tree. It stages nothing if a binary is there, unless fetch->replace_existing is set, that one was
- * downloaded for a different plan of the same name (F4), or it is withdrawn (F6). Call
+/* Downloads or builds the version in a new draft; `path` receives the path that its binary has in
+ * the tree. It stages nothing if a binary is there, unless fetch->replace_existing is set, that one
+ * was downloaded for a different plan of the same name (F4), or it is withdrawn (F6). Call
  * fetch_discard_draft() afterwards, even after a fault. */
 MUST_CHECK bool fetch_stage_version(const struct fetch *fetch, struct fetch_draft *draft,
                                     char path[COSMOVISOR_PATH_MAX], struct fault *fault);

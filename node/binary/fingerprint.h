@@ -1,8 +1,8 @@
 /* Gives a version a number that follows from its content, so a copy has that of its original.
  *
- * The agent's loop cannot wait for a binary of 200 MB to be read. Of a file above 2 MiB, only the size
- * and 32 evenly spread pieces count; the first of them has the linker's build id. That tells builds
- * apart, but is no checksum. A file is read again only when it has changed.
+ * The agent's loop cannot wait for a binary of 200 MB to be read. Of a file above 2 MiB, only the
+ * size and 32 evenly spread pieces count; the first of them has the linker's build id. That tells
+ * builds apart, but is no checksum. A file is read again only when it has changed.
  *
  * Only the thread of the loop can call these functions. */
 #ifndef STAGGER_NODE_BINARY_FINGERPRINT_H
@@ -13,8 +13,8 @@
 /* Returns the fingerprint of a file, or 0 if it cannot be read. It is the same in every release. */
 uint64_t fingerprint_read_file(const char *path);
 
-/* Returns that of the version with the binary FOLDER/bin/NAME, or 0. It covers the libraries in that
- * folder, and if the binary is a script, the other programs too. */
+/* Returns that of the version with the binary FOLDER/bin/NAME, or 0. It covers the libraries in
+ * that folder, and if the binary is a script, the other programs too. */
 uint64_t fingerprint_read_version(const char *binary);
 
 #endif

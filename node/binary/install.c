@@ -5,8 +5,8 @@
  *     a binary alone    it is exchanged with the old one, and nothing else is touched
  *     anything more     what has to stay is linked into the new folder, and the two are exchanged
  *
- * bin/.files lists what came with the binary, with sizes and times. A file that is not in that list,
- * or has changed since, is the operator's. */
+ * bin/.files lists what came with the binary, with sizes and times. A file that is not in that
+ * list, or has changed since, is the operator's. */
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -256,8 +256,9 @@ bool install_check_place(int tree, const char *folder, struct fault *fault)
     return S_ISDIR(about.st_mode) || fault_set(fault, "%.200s: it is a link or a file", folder);
 }
 
-/* Returns whether only the binary of the version's present folder is replaced. The operator's binary
- * alone is a patch, which keeps the libraries of the previous one; a plan's is a different release. */
+/* Returns whether only the binary of the version's present folder is replaced. The operator's
+ * binary alone is a patch, which keeps the libraries of the previous one; a plan's is a different
+ * release. */
 static bool replaces_only_binary(const struct installing *installing, bool is_alone)
 {
     return is_alone && (installing->fetch->replace_existing || !installing->earlier);
@@ -270,8 +271,9 @@ struct linked_folder {
     bool is_in_tree;
 };
 
-/* Gives the entry `name` of `from` a hard link in `to`, unless the name is taken. It gets a symbolic one
- * if that fails, or if it is itself a link that leads somewhere only from its place in the tree. */
+/* Gives the entry `name` of `from` a hard link in `to`, unless the name is taken. It gets a
+ * symbolic one if that fails, or if it is itself a link that leads somewhere only from its place in
+ * the tree. */
 static void link_file(const struct linked_folder *source, int from, int to, const char *name,
                       const char *path)
 {
@@ -387,8 +389,8 @@ static bool exchange_files(int version, int old, const char *path)
     return true;
 }
 
-/* Exchanges the binary and its note with those of the old folder. Their order leaves no plan's binary
- * that looks like the operator's, whenever the process is killed. */
+/* Exchanges the binary and its note with those of the old folder. Their order leaves no plan's
+ * binary that looks like the operator's, whenever the process is killed. */
 static bool exchange_binary(const struct installing *installing, bool is_undoing,
                             struct fault *fault)
 {

@@ -44,8 +44,9 @@ char *download_text(const struct fetch *fetch, const struct plan_info_source *so
 MUST_CHECK bool download_listed_checksum(const struct fetch *fetch, struct plan_info_source *source,
                                          struct fault *fault);
 
-/* Sets *text to the certificates of fetch->ca_file followed by the system's, which the caller frees,
- * or to NULL if there is no such setting. A private RPC does not make public releases untrusted. */
+/* Sets *text to the certificates of fetch->ca_file followed by the system's, which the caller
+ * frees, or to NULL if there is no such setting. A private RPC does not make public releases
+ * untrusted. */
 MUST_CHECK bool download_read_certificates(const struct fetch *fetch, char **text,
                                            struct fault *fault);
 
@@ -73,8 +74,8 @@ MUST_CHECK bool layout_make_version(const struct fetch *fetch, int draft,
 
 /* --- sources.c --- */
 
-/* Fetches and builds the sources in `folder`, the absolute path of a new, empty folder, and moves the
- * binary into the open folder `bin`, with whatever else the build has left in $GOBIN. */
+/* Fetches and builds the sources in `folder`, the absolute path of a new, empty folder, and moves
+ * the binary into the open folder `bin`, with whatever else the build has left in $GOBIN. */
 MUST_CHECK bool sources_build(const struct fetch *fetch, const char *folder, int bin,
                               struct fault *fault);
 
@@ -90,15 +91,16 @@ MUST_CHECK bool install_write_note(int draft, const char *path, const char *text
 /* Checks that the version's `folder` in the open tree is missing, or a real folder. */
 MUST_CHECK bool install_check_place(int tree, const char *folder, struct fault *fault);
 
-/* Lists what has come with the binary of DRAFT_VERSION, and sets draft->binary for the try. That lies
- * in a folder of links to the new files, and to those of the version's present folder that would stay. */
+/* Lists what has come with the binary of DRAFT_VERSION, and sets draft->binary for the try. That
+ * lies in a folder of links to the new files, and to those of the version's present folder that
+ * would stay. */
 MUST_CHECK bool install_stage(struct fetch_draft *draft, struct fault *fault);
 
 /* Returns the size of all files in the open draft. */
 uint64_t install_measure_draft(int draft);
 
-/* Makes DRAFT_VERSION the version's folder, and sets draft->way. What it replaces is left in the draft.
- * After a fault the tree is as it was. */
+/* Makes DRAFT_VERSION the version's folder, and sets draft->way. What it replaces is left in the
+ * draft. After a fault the tree is as it was. */
 MUST_CHECK bool install_version(struct fetch_draft *draft, struct fault *fault);
 
 /* Undoes install_version(). */

@@ -140,8 +140,8 @@ static bool find_binary(struct layout *layout)
     return true;
 }
 
-/* Writes the names of the unpacked files as far as they fit, first those that have the binary's name
- * in them. */
+/* Writes the names of the unpacked files as far as they fit, first those that have the binary's
+ * name in them. */
 static void list_entries(const struct layout *layout, char list[LISTED_MAX])
 {
     const char *path;
@@ -163,7 +163,8 @@ static void list_entries(const struct layout *layout, char list[LISTED_MAX])
         snprintf(list + used, LISTED_MAX - used, " and %zu more", left);
 }
 
-/* Sets the fault to why find_binary() has failed, with what the archive does hold. Returns false. */
+/* Sets the fault to why find_binary() has failed, with what the archive does hold. Returns
+ * false. */
 static bool explain_missing_binary(struct layout *layout, struct fault *fault)
 {
     char list[LISTED_MAX];

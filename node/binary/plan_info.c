@@ -208,7 +208,8 @@ static bool parse_trimmed_address(const char *text, struct plan_info_source *sou
     return plan_info_parse_address(address, source, fault);
 }
 
-/* Says why an info that is neither JSON nor a URL gives no binary. cosmovisor finds none there either. */
+/* Says why an info that is neither JSON nor a URL gives no binary. cosmovisor finds none there
+ * either. */
 static void explain_plain_text(const char *info, struct fault *fault)
 {
     const char *inner = info + strspn(info, BLANKS "\"'`<");

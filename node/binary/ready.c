@@ -94,8 +94,8 @@ static void on_output_line(void *owner, const char *text)
     else if (strncmp(text, READY_NOT_TRIED, strlen(READY_NOT_TRIED)) == 0)
         snprintf(ready->untried_reason, sizeof ready->untried_reason, "%s",
                  text + strlen(READY_NOT_TRIED));
-    else if (strcmp(text, READY_NO_PREUPGRADE) != 0 &&
-             !strstr(ready->line, "Error")) /* a hint to the help follows that line */
+    else if (strcmp(text, READY_NO_PREUPGRADE) != 0 && !strstr(ready->line, "Error"))
+        /* a hint to the help follows that line */
         text_fit(ready->line, sizeof ready->line, "%s", text);
 }
 
@@ -125,10 +125,11 @@ static bool start_child(struct ready *ready, char *const *argv, bool as_agent, i
 
 /* --- a binary that is in the tree --- */
 
-/* Writes the command `stagger upgrade prepare`, to fetch `source` or, with NULL, to check the binary
- * that is there. It runs the agent's own executable, even if another has been installed in its
- * place, and gets every setting that it needs, since it does not read the agent's file. A download
- * that fails its try is placed and shown as unfit, since the next one would be the same. */
+/* Writes the command `stagger upgrade prepare`, to fetch `source` or, with NULL, to check the
+ * binary that is there. It runs the agent's own executable, even if another has been installed in
+ * its place, and gets every setting that it needs, since it does not read the agent's file. A
+ * download that fails its try is placed and shown as unfit, since the next one would be the
+ * same. */
 static void build_prepare_command(const struct ready *ready, const struct fetch_source *source,
                                   struct argv *words)
 {
@@ -196,8 +197,8 @@ static void report_untried(struct ready *ready, const char *why)
         ready->path, shell_write_line(&accept, line), why);
 }
 
-/* Sets the state to untried after a try that has timed out, and when it is repeated. `how` says what has
- * become of the command `version`. */
+/* Sets the state to untried after a try that has timed out, and when it is repeated. `how` says
+ * what has become of the command `version`. */
 static void report_slow(struct ready *ready, const char *how)
 {
     ready->repeat_at_ms = ready->is_confined ? zclock_mono() + SLOW_PAUSE_MS : 0;
@@ -269,8 +270,8 @@ static bool is_same_file(const struct stat *a, const struct stat *b)
            a->st_mtim.tv_sec == b->st_mtim.tv_sec && a->st_mtim.tv_nsec == b->st_mtim.tv_nsec;
 }
 
-/* Tests the binary once for each state of its file and libraries, and again after a timeout. One from a plan that is not confirmed runs
- * only in the sandbox. */
+/* Tests the binary once for each state of its file and libraries, and again after a timeout. One
+ * from a plan that is not confirmed runs only in the sandbox. */
 static void test_binary_if_changed(struct ready *ready)
 {
     struct stat now = {0};
@@ -342,11 +343,10 @@ static bool handle_outdated_binary(struct ready *ready, const struct fetch_sourc
     if (*source->trouble || !fetch_is_binary_outdated(&wanted))
         return false;
     if (!ready->config.download)
-        set_state(
-            ready, READY_UNFIT,
-            "its binary was downloaded for a different plan of this name, and is not used: `stagger "
-            "upgrade prepare` downloads the one that is scheduled (%.150s)",
-            ready->path);
+        set_state(ready, READY_UNFIT,
+                  "its binary was downloaded for a different plan of this name, and is not used: "
+                  "`stagger upgrade prepare` downloads the one that is scheduled (%.150s)",
+                  ready->path);
     else if (zclock_mono() >= ready->fetch_at_ms)
         start_download(ready, source);
     return true;

@@ -11,9 +11,9 @@
  * If the plan points to a list that can change, that is read again, more often as the upgrade comes
  * nearer. A binary that it has withdrawn is ABSENT again.
  *
- * A try that has timed out is repeated, and a binary is tested again when it or a library changes. A file of the
- * operator's ends a download at once. A binary that is not a file in the tree, such as an
- * image, is tested periodically instead. Nothing here stops or starts a node.
+ * A try that has timed out is repeated, and a binary is tested again when it or a library changes.
+ * A file of the operator's ends a download at once. A binary that is not a file in the tree, such
+ * as an image, is tested periodically instead. Nothing here stops or starts a node.
  */
 #ifndef STAGGER_NODE_BINARY_READY_H
 #define STAGGER_NODE_BINARY_READY_H
@@ -74,8 +74,8 @@ void ready_destroy(struct ready **ready);
 void ready_poll_binary(struct ready *ready, const char *name, const struct fetch_source *source,
                        bool is_confirmed);
 
-/* Tells how long it is until the upgrade, for the pace at which its list is read again; 0 if that is
- * not known, or the time has come. */
+/* Tells how long it is until the upgrade, for the pace at which its list is read again; 0 if that
+ * is not known, or the time has come. */
 void ready_set_time_left(struct ready *ready, int64_t left_ms);
 
 /* Brings the retry of a failed download, or of a failed test through the driver, forward. */
@@ -85,8 +85,8 @@ void ready_retry_download_soon(struct ready *ready);
 
 enum ready_state ready_get_state(const struct ready *ready);
 const char *ready_state_name(enum ready_state state); /* "absent", for JSON */
-const char *ready_get_text(
-    const struct ready *ready); /* a sentence with what to do; "" for nothing */
+/* a sentence with what to do; "" for nothing */
+const char *ready_get_text(const struct ready *ready);
 /* Returns what the binary's command `version` has printed, or "" unless it is ready. */
 const char *ready_get_version(const struct ready *ready);
 /* Returns the binary's SHA-256, or NULL if it is not ready or is not a file. */

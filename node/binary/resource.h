@@ -26,14 +26,15 @@
 
 #define RESOURCE_CHECKSUM_MAX (PLAN_INFO_CHECKSUM_MAX + 8) /* with its kind: "sha256:..." */
 
-#define RESOURCE_DOCKER_BUILD                                                                      \
-    "docker build" /* upgrade.build starts with this if it builds images */
+/* upgrade.build starts with this if it builds images */
+#define RESOURCE_DOCKER_BUILD "docker build"
 
 enum resource_use {
     RESOURCE_PROGRAM, /* the node's */
     RESOURCE_SERVICE, /* runs next to the node; the operator upgrades it */
     RESOURCE_IGNORED,
-    RESOURCE_MANAGED_SERVICE, /* likewise, but the agent installs it as the operator has configured */
+    /* likewise, but the agent installs it as the operator has configured */
+    RESOURCE_MANAGED_SERVICE,
     RESOURCE_UNKNOWN,
 };
 

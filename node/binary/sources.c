@@ -27,16 +27,16 @@
 /* The options of bwrap; '@' stands for the build folder. Downloads need the certificates and the
  * files for name resolution. */
 static const char sandbox_options[] =
-    "--unshare-user --unshare-all --share-net --die-with-parent --new-session --uid 65534 --gid 65534 "
-    "--cap-drop ALL --ro-bind /usr /usr --ro-bind-try /opt /opt --symlink usr/bin /bin "
-    "--symlink usr/sbin /sbin --symlink usr/lib /lib --symlink usr/lib64 /lib64 "
-    "--ro-bind-try /etc/ssl /etc/ssl --ro-bind-try /etc/pki /etc/pki "
-    "--ro-bind-try /etc/ca-certificates /etc/ca-certificates --ro-bind-try /etc/hosts /etc/hosts "
-    "--ro-bind-try /etc/resolv.conf /etc/resolv.conf --ro-bind-try /etc/nsswitch.conf /etc/nsswitch.conf "
-    "--ro-bind-try /etc/alternatives /etc/alternatives --ro-bind-try /etc/profile.d /etc/profile.d "
-    "--ro-bind-try /etc/profile /etc/profile.host --symlink /build/profile /etc/profile "
-    "--dev /dev --tmpfs /tmp --bind @ /build --chdir /build/sources "
-    "--unsetenv LD_LIBRARY_PATH --unsetenv TMPDIR --setenv PATH " FOLDERS
+    "--unshare-user --unshare-all --share-net --die-with-parent --new-session --uid 65534 "
+    "--gid 65534 --cap-drop ALL --ro-bind /usr /usr --ro-bind-try /opt /opt --symlink "
+    "usr/bin /bin --symlink usr/sbin /sbin --symlink usr/lib /lib --symlink usr/lib64 "
+    "/lib64 --ro-bind-try /etc/ssl /etc/ssl --ro-bind-try /etc/pki /etc/pki --ro-bind-try "
+    "/etc/ca-certificates /etc/ca-certificates --ro-bind-try /etc/hosts /etc/hosts "
+    "--ro-bind-try /etc/resolv.conf /etc/resolv.conf --ro-bind-try /etc/nsswitch.conf "
+    "/etc/nsswitch.conf --ro-bind-try /etc/alternatives /etc/alternatives --ro-bind-try "
+    "/etc/profile.d /etc/profile.d --ro-bind-try /etc/profile /etc/profile.host --symlink "
+    "/build/profile /etc/profile --dev /dev --tmpfs /tmp --bind @ /build --chdir "
+    "/build/sources --unsetenv LD_LIBRARY_PATH --unsetenv TMPDIR --setenv PATH " FOLDERS
     " --setenv HOME /build/home --setenv GOBIN /build/out --setenv GOFLAGS -modcacherw";
 
 /* The sandbox's /etc/profile. Build scripts, such as sekai's, read it for the host's functions; the

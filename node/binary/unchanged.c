@@ -65,7 +65,8 @@ static bool is_file_known(void *owner, const char *path)
     return have_same_bytes(prepared, current);
 }
 
-/* Writes the path of the executable of the process that has the node's databases, and returns it. */
+/* Writes the path of the executable of the process that has the node's databases, and returns
+ * it. */
 static const char *name_running_executable(const struct cosmovisor *tree, char path[PROC_PATH_MAX])
 {
     snprintf(path, PROC_PATH_MAX, "/proc/%d/exe", node_progress_find_lock_holder(tree->home));
@@ -96,7 +97,8 @@ static void on_image_seen(void *owner, bool ok, const char *text)
     watch->is_match = ok && *id && strcmp(id, watch->look.seen.node.image) == 0;
 }
 
-/* Begins to ask the Engine about the image. Returns false if there is no container to compare with. */
+/* Begins to ask the Engine about the image. Returns false if there is no container to compare
+ * with. */
 static bool begin_look(struct unchanged_watch *watch, const char *image,
                        void (*done)(void *owner, bool ok, const char *text))
 {

@@ -1,6 +1,6 @@
-/* Finds out whether the version that is prepared for an upgrade is the very one that runs, as when it
- * was built before `git checkout`. That is right for some plans, so it only leads to a warning. What
- * cannot be seen counts as different. */
+/* Finds out whether the version that is prepared for an upgrade is the very one that runs, as when
+ * it was built before `git checkout`. That is right for some plans, so it only leads to a warning.
+ * What cannot be seen counts as different. */
 #ifndef STAGGER_NODE_BINARY_UNCHANGED_H
 #define STAGGER_NODE_BINARY_UNCHANGED_H
 
@@ -14,8 +14,8 @@
     "needs no new build"
 
 /* Returns whether the file FOLDER/bin/NAME has the bytes of the running process or of the current
- * version, and brings no library that the current version lacks. Of a script, all files in its folder
- * count. It reads the files until they differ. */
+ * version, and brings no library that the current version lacks. Of a script, all files in its
+ * folder count. It reads the files until they differ. */
 bool unchanged_matches_binary(const struct cosmovisor *tree, const char *binary);
 
 struct unchanged_image {

@@ -1,8 +1,8 @@
 /* Extracts a download. That is the binary itself, compressed or not; an archive (tar or zip,
  * compressed as libarchive knows it); or a Debian package, whose /usr counts as the top.
  *
- * Only folders and regular files are created here: symbolic links are noted for layout.c, and devices
- * are skipped. An archive with a path that leads out of its folder is refused as a whole.
+ * Only folders and regular files are created here: symbolic links are noted for layout.c, and
+ * devices are skipped. An archive with a path that leads out of its folder is refused as a whole.
  */
 #include <archive.h>
 #include <archive_entry.h>
@@ -69,8 +69,8 @@ static const char *strip_folder_prefix(const char *path, const char *within)
     return strncmp(path, within, length) == 0 && path[length] == '/' ? path + length + 1 : NULL;
 }
 
-/* Returns where a package's file belongs in a version's folder, or NULL if the node does not run with
- * it, as with manuals and the system's settings. */
+/* Returns where a package's file belongs in a version's folder, or NULL if the node does not run
+ * with it, as with manuals and the system's settings. */
 static const char *place_package_file(const char *path)
 {
     const char *below = strip_folder_prefix(path, "usr/local");

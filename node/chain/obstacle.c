@@ -29,8 +29,8 @@ static void free_search(struct job *job)
     free(search->set.members);
 }
 
-/* Ends the search with an obstacle, or with none if `what` is NULL. Of the evidence only the first clause is kept, as the others
- * give advice about a single faulty node. */
+/* Ends the search with an obstacle, or with none if `what` is NULL. Of the evidence only the first
+ * clause is kept, as the others give advice about a single faulty node. */
 static void finish_search(struct search *search, const char *what, const char *evidence)
 {
     struct chain *chain = search->job.chain;
@@ -50,7 +50,8 @@ static void finish_search(struct search *search, const char *what, const char *e
         done(owner);
 }
 
-/* Returns whether the node has sent a result, and otherwise ends the search (O1). Sei answers null for a block that it lacks. */
+/* Returns whether the node has sent a result, and otherwise ends the search (O1). Sei answers null
+ * for a block that it lacks. */
 static bool require_result(struct search *search, const struct rpc_answer *answer)
 {
     bool has_result = answer->outcome == RPC_OK && json_is_object(answer->result);
@@ -61,8 +62,8 @@ static bool require_result(struct search *search, const struct rpc_answer *answe
 
 /* --- the application --- */
 
-/* Returns whether the application refuses such queries altogether. The SDK gives each error a codespace, has other codes for those
- * that pass, and says so if it only lacks the module. */
+/* Returns whether the application refuses such queries altogether. The SDK gives each error a
+ * codespace, has other codes for those that pass, and says so if it only lacks the module. */
 static bool refuses_sdk_queries(const struct reply_query *reply)
 {
     return reply->code != 0 && !strstr(reply->log, "unknown query path") &&
@@ -99,7 +100,8 @@ static void request_plan(struct search *search)
 
 /* --- the signatures --- */
 
-/* Checks the previous block's set and commit. Where validators have other keys than ed25519, the agent believes its node. */
+/* Checks the previous block's set and commit. Where validators have other keys than ed25519, the
+ * agent believes its node. */
 static bool check_signatures(const struct search *search, struct fault *fault)
 {
     const struct header *header = &search->previous.header;

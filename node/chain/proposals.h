@@ -36,16 +36,18 @@ struct chain_proposals {
     int64_t block_us;        /* how long a block takes; 0: not known */
 };
 
-/* Reads the proposals again if that is due, on a chain that has them. Call it often. A slow node is asked less often. */
+/* Reads the proposals again if that is due, on a chain that has them. Call it often. A slow node is
+ * asked less often. */
 void proposals_refresh(struct chain *chain);
 
-/* Returns the proposal for the same height whose vote ends last, or NULL if that is this one (P3). */
+/* Returns the proposal for the same height whose vote ends last, or NULL if that is this one
+ * (P3). */
 const struct query_proposal *proposals_find_successor(const struct chain_proposals *proposals,
                                                       const struct query_proposal *proposal);
 
 #define PROPOSALS_WHEN_MAX (UTC_TEXT_MAX + 60)
-/* Writes when a future block is expected, as "about 2026-12-24T18:00:00Z, in 3 days", or "" if that is
- * not known. Returns `text`. */
+/* Writes when a future block is expected, as "about 2026-12-24T18:00:00Z, in 3 days", or "" if that
+ * is not known. Returns `text`. */
 const char *proposals_describe_time(const struct chain_proposals *proposals, int64_t height,
                                     char text[PROPOSALS_WHEN_MAX]);
 
@@ -59,11 +61,12 @@ const char *proposals_describe(const struct chain_facts *facts,
 const char *proposals_describe_signal(const struct chain_proposals *proposals,
                                       char text[PROPOSALS_TEXT_MAX]);
 
-/* Adds the signalled upgrade to `object`, and why the proposals cannot be read. `proposals` can be NULL. */
+/* Adds the signalled upgrade to `object`, and why the proposals cannot be read. `proposals` can be
+ * NULL. */
 void proposals_add_json(const struct chain_proposals *proposals, json_t *object);
 
-/* Returns a new array of the proposals, newest first, as JSON.md describes it; null if they have not
- * been read. */
+/* Returns a new array of the proposals, newest first, as JSON.md describes it; null if they have
+ * not been read. */
 json_t *proposals_list_json(const struct chain_facts *facts);
 
 #endif

@@ -49,7 +49,8 @@ static enum slashing_query read_slashing_params(struct ask *ask, struct told *to
     return ask->patience.prefix[0] ? COUNTER : restart_validator_search(ask);
 }
 
-/* Takes the bech32 prefix of consensus addresses from any signing info, or else derives it from the operator's address or the account prefix. Returns the next query. */
+/* Takes the bech32 prefix of consensus addresses from any signing info, or else derives it from the
+ * operator's address or the account prefix. Returns the next query. */
 static enum slashing_query read_address_prefix(struct ask *ask, struct told *told)
 {
     struct chain_patience *patience = &ask->patience;

@@ -1,5 +1,5 @@
-/* Finds the records of a KIRA chain that `sekaid export` leaves out (0.4.13). A fork loses them, and
- * so does each return that starts from a genesis.
+/* Finds the records of a KIRA chain that `sekaid export` leaves out (0.4.13). A fork loses them,
+ * and so does each return that starts from a genesis.
  *
  * Most of these modules have no query that lists their records. So the node is asked for the keys
  * with a prefix in the module's store, by the Cosmos SDK's path /store/MODULE/subspace. That path

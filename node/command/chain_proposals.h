@@ -4,8 +4,8 @@
 
 #include "node/command/chain.h"
 
-/* Adds the keys proposals, proposals_left_out and proposals_trouble to `object`, on a chain that has
- * such proposals. */
+/* Adds the keys proposals, proposals_left_out and proposals_trouble to `object`, on a chain that
+ * has such proposals. */
 void chain_proposals_add_json(const struct chain_look *look, json_t *object);
 
 /* Prints each proposal with its texts and files, newest first, or why they cannot be read. */

@@ -344,7 +344,8 @@ static void check_free_space(struct host_check *check, const struct settings *se
                     "--process-home DIR` sets its home");
 }
 
-/* Says that the agent can use its folders, if settings_check() could try that as the agent's user. */
+/* Says that the agent can use its folders, if settings_check() could try that as the agent's
+ * user. */
 static void describe_rights(struct host_check *check, const struct settings *settings)
 {
     const struct rights_owner user = rights_find_agent(settings_text(settings, SETTING_AGENT_DIR));
@@ -364,10 +365,10 @@ static void check_settings(struct host_check *check, const struct settings *sett
     const struct runtime_driver *driver = runtime_driver(settings);
     check_compose_keeps_image(check, settings);
     if (driver->reinit && !settings_given(settings, driver->reinit))
-        add_finding(
-            check, TOPIC_SETTINGS, RESULT_NOTE,
-            "nothing installs a patch: set %s.reinit, or let the agent run the node with `stagger setup --runtime process`",
-            driver->name);
+        add_finding(check, TOPIC_SETTINGS, RESULT_NOTE,
+                    "nothing installs a patch: set %s.reinit, "
+                    "or let the agent run the node with `stagger setup --runtime process`",
+                    driver->name);
     (void)settings_check(settings, on_setting_checked, check);
     add_finding(check, TOPIC_SETTINGS, RESULT_OK, "%s, with the driver %s", file ? file : "no file",
                 driver->name);
@@ -401,7 +402,8 @@ static bool is_home_in_file(const struct host_check *check, const struct setting
             runtime_driver(in_force) == runtime_driver(of_file));
 }
 
-/* Returns the settings to try: the running agent's, or else the file's. If they differ, the file's faults are found here. */
+/* Returns the settings to try: the running agent's, or else the file's. If they differ, the file's
+ * faults are found here. */
 static struct settings *choose_settings(struct host_check *check, struct settings *of_file,
                                         const json_t *status)
 {
@@ -517,8 +519,8 @@ static bool write_report(struct command_call *call, json_t *facts)
 
 /* --- the command --- */
 
-/* Returns the facts for a report. Root is given up before the agent's settings are used, so the node's files come first: its user
- * can be a different one. */
+/* Returns the facts for a report. Root is given up before the agent's settings are used, so the
+ * node's files come first: its user can be a different one. */
 static json_t *check_host(struct host_check *check, const struct command_call *call)
 {
     if (*call->unread.text) {
@@ -595,9 +597,12 @@ static const struct command_input input = {.options = options,
 
 const struct command command_check = {
     COMMAND,
-    "Goes through this host once: settings, rights, agent, node, peers, key, room for a backup, alerts,\n"
-    "group, the next upgrade, the node's files, their TOML syntax, and the disk. Each has one line, with\n"
-    "the command that helps. It uses the running agent's settings, says \"not checked\" of what it\n"
+    "Goes through this host once: settings, rights, agent, node, peers, key, "
+    "room for a backup, alerts,\n"
+    "group, the next upgrade, the node's files, their TOML syntax, and the disk. "
+    "Each has one line, with\n"
+    "the command that helps. It uses the running agent's settings, "
+    "says \"not checked\" of what it\n"
     "cannot try, and changes nothing.\n"
     "Exit status 4: a line says FAILED.",
     run_check, .input = &input, .only_asks = true};

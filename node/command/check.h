@@ -2,7 +2,8 @@
  *
  *     the node's RPC and files, the agent's status and settings --> the worst finding of each topic --> lines, count, report
  *
- * It tries with the settings that the running agent has, and compares those with the file. check_finding.h says when a line is ok. */
+ * It tries with the settings that the running agent has, and compares those with the file.
+ * check_finding.h says when a line is ok. */
 #ifndef STAGGER_NODE_COMMAND_CHECK_H
 #define STAGGER_NODE_COMMAND_CHECK_H
 
@@ -12,7 +13,8 @@
 
 #define CHECKED_AS "checked as the user"
 
-/* Makes root the user of the agent's service for good, and tells what in the rights of its files could be tighter. */
+/* Makes root the user of the agent's service for good, and tells what in the rights of its files
+ * could be tighter. */
 void check_become_agent(const struct settings *settings, settings_check_tell *tell, void *owner);
 
 /* Runs settings_check() as the user of the agent's service, whom root becomes for good. Returns the

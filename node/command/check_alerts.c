@@ -15,7 +15,8 @@ static bool has_any_route(const struct receivers *receivers)
     return false;
 }
 
-/* Reports a receiver whose last delivery has failed or is not known. Otherwise it adds the receiver to the list `accepted`. */
+/* Reports a receiver whose last delivery has failed or is not known. Otherwise it adds the receiver
+ * to the list `accepted`. */
 static void judge_last_delivery(struct finding *finding, const char *dir, enum receiver_type type,
                                 const char *fingerprint, char accepted[FAULT_MAX])
 {
@@ -63,9 +64,9 @@ void check_receivers(struct finding *finding, const struct settings *settings,
                                 fingerprint, accepted);
     }
     if (count == 0)
-        finding_add(
-            finding, RESULT_NOTE,
-            "no one is notified: `stagger setup --notify-slack FILE`, with a webhook's URL in that file");
+        finding_add(finding, RESULT_NOTE,
+                    "no one is notified: `stagger setup --notify-slack FILE`, "
+                    "with a webhook's URL in that file");
     else if (!has_any_route(&receivers))
         finding_add(finding, RESULT_WARNING,
                     "no one is notified, because of notify.rules: `stagger notify` shows who gets "

@@ -1,7 +1,8 @@
 /* What `stagger check` has found for one of its lines, and the files that find it.
  *
- * A line is ok only if all that its text claims was tried. What could not be tried is RESULT_UNKNOWN, and its text begins with "not
- * checked". Each other result has a command between backquotes. */
+ * A line is ok only if all that its text claims was tried. What could not be tried is
+ * RESULT_UNKNOWN, and its text begins with "not checked". Each other result has a command between
+ * backquotes. */
 #ifndef STAGGER_NODE_COMMAND_CHECK_FINDING_H
 #define STAGGER_NODE_COMMAND_CHECK_FINDING_H
 
@@ -23,16 +24,17 @@ struct running_agent {
 void running_ask_agent(struct running_agent *running, const struct settings *settings);
 void running_clear(struct running_agent *running);
 
-/* Returns whether the settings in force have only a stand-in for a secret, in a setting whose key begins with `key`. */
+/* Returns whether the settings in force have only a stand-in for a secret, in a setting whose key
+ * begins with `key`. */
 bool running_withholds_setting(const struct running_agent *running, const char *section,
                                const char *key);
 
-/* Makes this process work where the agent does. Returns false, and forgets the agent's settings, if this process has more rights
- * than the agent: they name programs to run. */
+/* Makes this process work where the agent does. Returns false, and forgets the agent's settings, if
+ * this process has more rights than the agent: they name programs to run. */
 bool running_adopt_settings(struct running_agent *running);
 
-/* Adds the agent's flags and variables to `next`, which then has the settings of the agent's next start. Warns of those that are not
- * in force, and returns whether there are any. */
+/* Adds the agent's flags and variables to `next`, which then has the settings of the agent's next
+ * start. Warns of those that are not in force, and returns whether there are any. */
 bool running_compare_settings(struct finding *finding, const struct running_agent *running,
                               struct settings *next);
 

@@ -1,5 +1,5 @@
-/* Builds the file of `stagger check --report`. A secret can be anywhere in what the operator, a hook or
- * the node has written, so only what is known to be harmless is copied. */
+/* Builds the file of `stagger check --report`. A secret can be anywhere in what the operator, a
+ * hook or the node has written, so only what is known to be harmless is copied. */
 #include <string.h>
 #include <sys/utsname.h>
 
@@ -28,8 +28,9 @@ static bool is_number_or_choice(enum setting_kind kind)
 
 /* --- texts --- */
 
-/* Returns the length of stagger's own words at the beginning of a sentence. What it quotes comes after
- * a colon or semicolon, a quotation mark or a bracket; the core's "block 7: " and "step done: " quote nothing. */
+/* Returns the length of stagger's own words at the beginning of a sentence. What it quotes comes
+ * after a colon or semicolon, a quotation mark or a bracket; the core's "block 7: " and "step done:
+ * " quote nothing. */
 static size_t measure_own_words(const char *text)
 {
     static const char *const labels[] = {"block ", "epoch ",

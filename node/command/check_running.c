@@ -1,4 +1,5 @@
-/* Gets the settings of the running agent for `stagger check`, and compares them with its file (check_finding.h). */
+/* Gets the settings of the running agent for `stagger check`, and compares them with its file
+ * (check_finding.h). */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -98,7 +99,8 @@ static const char *advise_reload(const struct running_agent *running, char text[
     return text_fit(text, FAULT_MAX, "reload it with `kill -HUP %ld`", (long)running->pid);
 }
 
-/* Returns whether the file has a different value than the agent. A flag or variable of this command hides the file's. */
+/* Returns whether the file has a different value than the agent. A flag or variable of this command
+ * hides the file's. */
 static bool has_file_changed(const struct settings *in_force, const struct settings *next,
                              enum setting setting)
 {

@@ -17,7 +17,8 @@ struct dry_run_own {
 };
 
 /* Prints a dry run: what would be lost, the versions, the steps with their room, their time and the
- * way back, and the checks that were left out. `answer` is the agent's, or NULL if none has answered. */
+ * way back, and the checks that were left out. `answer` is the agent's, or NULL if none has
+ * answered. */
 void dry_run_print(const struct dry_run_own *own, const json_t *answer);
 
 /* Prints the agent's answer as JSON, with the command's own loss and checks added. */
@@ -25,8 +26,8 @@ void dry_run_print_json(const struct dry_run_own *own, json_t *answer);
 
 void dry_run_print_losses(const json_t *answer);
 
-/* Prints the dry run of this upgrade, with the agent's steps if one answers. `height` is 0 unless the
- * validators have agreed on it. */
+/* Prints the dry run of this upgrade, with the agent's steps if one answers. `height` is 0 unless
+ * the validators have agreed on it. */
 void dry_run_print_upgrade(const struct command_call *call, const struct dry_run_own *own,
                            uint64_t height);
 

@@ -5,7 +5,8 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-/* Prints the examples of a command such as "backup list", or of a whole family, and an empty line. */
+/* Prints the examples of a command such as "backup list", or of a whole family, and an empty
+ * line. */
 void examples_print(FILE *out, const char *command);
 
 /* Returns whether one of them has this option, which is given without its dashes. */

@@ -139,8 +139,10 @@ const struct command genesis_check = {
     "genesis check",
     "Starts the binary with a genesis file once, alone and offline, with a new key in place of a\n"
     "validator's. Prints ok when a block has been made, and otherwise the module, the field and\n"
-    "the binary's own message. If stagger cannot replace the chain's validator keys, ok means only\n"
-    "that the binary has accepted the state. It finds more than `validate-genesis`, which does not\n"
+    "the binary's own message. If stagger cannot replace the chain's validator keys, "
+    "ok means only\n"
+    "that the binary has accepted the state. It finds more than `validate-genesis`, "
+    "which does not\n"
     "start a chain. It leaves nothing on the disk.",
     .run = run_check_or_rehearse,
     .input = &input,
@@ -151,10 +153,11 @@ const struct command genesis_check = {
 
 const struct command genesis_rehearse = {
     "genesis rehearse",
-    "Updates an exported state as `genesis update` does and runs it on local nodes, with new keys "
-    "in\nplace of the active validators' and all others out of the set. Prints when blocks are "
-    "made, and\nthe address where you can inspect the network. Ctrl-C ends it. It leaves nothing on "
-    "the disk.",
+    "Updates an exported state as `genesis update` does and runs it on local nodes, "
+    "with new keys in\n"
+    "place of the active validators' and all others out of the set. "
+    "Prints when blocks are made, and\n"
+    "the address where you can inspect the network. Ctrl-C ends it. It leaves nothing on the disk.",
     .run = run_check_or_rehearse,
     .input = &input,
     .bit = REHEARSE,

@@ -22,8 +22,8 @@ static int run_genesis_diff(struct command_call *call)
         printf("... and %" PRIu64 " more; --all prints them\n", diff.differences - diff.lines_max);
     if (diff.differences == 0)
         puts("no difference");
-    bool arrived =
-        fflush(stdout) == 0 && !ferror(stdout); /* otherwise command_do() reports the error */
+    /* otherwise command_do() reports the error */
+    bool arrived = fflush(stdout) == 0 && !ferror(stdout);
     return diff.differences && arrived ? COMMAND_REFUSED : COMMAND_DONE;
 }
 

@@ -71,10 +71,12 @@ static const struct command_input input = {
 
 const struct command genesis_digest = {
     "genesis digest",
-    "Prints two SHA-256 for each file. `file` is that of its bytes, as KIRA publishes it (with "
-    "or\nwithout 0x). `contents` ignores white space, the order of keys and compression;\n`jq -cS . "
-    "FILE | sha256sum` gives the same if the file has no large numbers. Files with the "
-    "same\n`contents` are the same genesis.",
+    "Prints two SHA-256 for each file. `file` is that of its bytes, "
+    "as KIRA publishes it (with or\n"
+    "without 0x). `contents` ignores white space, the order of keys and compression;\n"
+    "`jq -cS . FILE | sha256sum` gives the same if the file has no large numbers. "
+    "Files with the same\n"
+    "`contents` are the same genesis.",
     .run = run_genesis_digest,
     .input = &input,
     .operand = "FILE...",

@@ -118,7 +118,8 @@ static json_t *greet_member(struct host_member *member)
 
 /* --- ending pauses --- */
 
-/* Asks for an unpause that does not release the key. An agent of 0.3.0 does not know that request, and gets a plain one. */
+/* Asks for an unpause that does not release the key. An agent of 0.3.0 does not know that request,
+ * and gets a plain one. */
 static json_t *ask_to_unpause(const struct host_member *member)
 {
     json_t *answer = host_agent_ask(
@@ -153,8 +154,9 @@ static json_t *try_to_unpause(const struct host_pause *pause, struct host_member
     return NULL;
 }
 
-/* Ends the maintenance of the members with is_asked, and clears that. It retries for a while, unless
- * each refusal is one that a person has to look at, and then says what to type for those that are left. Returns whether none is. */
+/* Ends the maintenance of the members with is_asked, and clears that. It retries for a while,
+ * unless each refusal is one that a person has to look at, and then says what to type for those
+ * that are left. Returns whether none is. */
 static bool unpause_members(struct host_pause *pause, bool only_ours)
 {
     int64_t until_ms = zclock_mono() + UNPAUSE_MS;

@@ -9,7 +9,8 @@
  *      that time against jail and upgrades when it accepted the pause.
  *   H3 only pauses that this command has asked for are ended. Someone else's maintenance is waited
  *      for, and left as it is.
- *   H4 "all are out" is what every agent has said in one round, each with its permit still valid. */
+ *   H4 "all are out" is what every agent has said in one round, each with its permit still
+ *      valid. */
 #ifndef STAGGER_NODE_COMMAND_HOST_PAUSE_H
 #define STAGGER_NODE_COMMAND_HOST_PAUSE_H
 

@@ -84,7 +84,8 @@ static void end_as_killed(int signal_number)
     (void)raise(signal_number);
 }
 
-/* Waits until the child has finished its step, and needs an answer or has ended. Returns the exit status. */
+/* Waits until the child has finished its step, and needs an answer or has ended. Returns the exit
+ * status. */
 static int await_child(char order)
 {
     int killed_by;

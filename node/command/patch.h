@@ -1,6 +1,6 @@
-/* Places a file together with a request to the agent, for `stagger reboot --file` and `stagger upgrade
- * prepare --height`. A child does the work on the files, because it gives up root for good, which the
- * agent's socket can need.
+/* Places a file together with a request to the agent, for `stagger reboot --file` and
+ * `stagger upgrade prepare --height`. A child does the work on the files, because it gives up root
+ * for good, which the agent's socket can need.
  *
  *     the command                          its child
  *     patch_stage() ---------------------> stages and tries the file, and waits in patch_await_placing()
@@ -9,8 +9,8 @@
  *     sends the request
  *     patch_settle() --------------------> leaves it there or takes it back, and says so by patch_report_settled()
  *
- * The two are one command (coord/placing.h). If the child is killed from its rename until that report, the
- * command ends by the same signal, since it cannot say that nothing has changed.
+ * The two are one command (coord/placing.h). If the child is killed from its rename until that
+ * report, the command ends by the same signal, since it cannot say that nothing has changed.
  *
  * A process has one such child at most. */
 #ifndef STAGGER_NODE_COMMAND_PATCH_H
@@ -25,7 +25,8 @@ struct patch_file {
     bool dry_run, force;
 };
 
-/* `stagger upgrade prepare` under the name of `reboot`. Its dry run only checks, and prints no steps. */
+/* `stagger upgrade prepare` under the name of `reboot`. Its dry run only checks, and prints no
+ * steps. */
 extern const struct command patch_placing;
 
 /* Puts the file in place, with the call's configuration. Returns the exit status. */
@@ -42,12 +43,12 @@ int patch_stage(struct command_call *call, int (*work)(struct command_call *call
 /* Has the child place its file, if it has staged one. Returns the exit status. */
 int patch_place(void);
 
-/* Has the child keep what it has placed, or undo all, and waits for its end. Returns its exit status,
- * or COMMAND_DONE if it has ended before, or has reported that the file is settled. */
+/* Has the child keep what it has placed, or undo all, and waits for its end. Returns its exit
+ * status, or COMMAND_DONE if it has ended before, or has reported that the file is settled. */
 int patch_settle(bool keeps);
 
-/* Both return whether the command wants the work to continue, and no answer if it has died. They say yes
- * at once if this process is no such child. */
+/* Both return whether the command wants the work to continue, and no answer if it has died. They
+ * say yes at once if this process is no such child. */
 enum placing_answer patch_await_placing(void);
 enum placing_answer patch_await_acceptance(void);
 

@@ -417,10 +417,10 @@ void plan_view_warn_of_fatal_votes(const json_t *missing, bool over, FILE *out)
     for (size_t i = 0; i < json_array_size(missing); i++)
         fatal += in_bool(json_array_get(missing, i), "fatal");
     if (fatal > 0)
-        fprintf(
-            out,
-            "DANGER: %u of these %s PAUSED or JAILED. Without its YES vote, each of them stops the chain for "
-            "good at the upgrade,\nunless it is back in the set by then.%s\n",
-            fatal, fatal == 1 ? "is" : "are",
-            over ? " Voting has ended; a new proposal can still cancel the plan." : "");
+        fprintf(out,
+                "DANGER: %u of these %s PAUSED or JAILED. Without its YES vote, "
+                "each of them stops the chain for good at the upgrade,\n"
+                "unless it is back in the set by then.%s\n",
+                fatal, fatal == 1 ? "is" : "are",
+                over ? " Voting has ended; a new proposal can still cancel the plan." : "");
 }

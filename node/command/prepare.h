@@ -63,7 +63,8 @@ struct prepare_try {
     uint8_t digest[HASH_SIZE];
 };
 
-/* Runs `BINARY version`: in a sandbox that hides the node's home `hidden_home`, unless that is NULL. */
+/* Runs `BINARY version`: in a sandbox that hides the node's home `hidden_home`, unless that is
+ * NULL. */
 struct prepare_try prepare_try_binary(const char *path, const char *hidden_home);
 
 /* Prints the lines that the agent reads (ready.h). */

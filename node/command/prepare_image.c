@@ -1,4 +1,5 @@
-/* Pulls or builds the container image of `stagger upgrade prepare`, and gives it the upgrade's tag. */
+/* Pulls or builds the container image of `stagger upgrade prepare`, and gives it the upgrade's
+ * tag. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -31,9 +32,9 @@ static bool tag_image(struct command_call *call, const char *image, const char *
     return program_run(tag, folder, PULL_MS, &call->fault);
 }
 
-/* Returns whether the image can get the upgrade's tag for good, which with --height depends on the agent.
- * A tag that exists is moved before it decides, so that it cannot install the earlier image, and moved
- * back after a refusal. A new one waits, since removing it could remove the image. */
+/* Returns whether the image can get the upgrade's tag for good, which with --height depends on the
+ * agent. A tag that exists is moved before it decides, so that it cannot install the earlier image,
+ * and moved back after a refusal. A new one waits, since removing it could remove the image. */
 static bool await_agreement(struct command_call *call, const char *folder)
 {
     const struct prepare_wishes *args = call->wishes;
@@ -101,8 +102,9 @@ static const char *find_dockerfile(const char *before, const char *word)
 }
 
 /* Runs `docker build` on FOLDER/sources with the arguments of upgrade.build, as if they were typed
- * there: a Dockerfile and a final "." or "./SUB" are in that folder. The client itself runs elsewhere,
- * since it takes settings from its home. The Engine runs the build's steps in containers. */
+ * there: a Dockerfile and a final "." or "./SUB" are in that folder. The client itself runs
+ * elsewhere, since it takes settings from its home. The Engine runs the build's steps in
+ * containers. */
 static bool run_docker_build(const struct prepare_wishes *args, const char *folder,
                              struct fault *fault)
 {
@@ -188,10 +190,9 @@ static int print_dry_run_for_image(struct command_call *call, const char *name, 
     const struct dry_run_own own = {
         .new_version = name,
         .place = place,
-        .unchecked = {
-            source
-                ? PREPARE_NOT_BUILT
-                : "whether the image is on this host or can be pulled: a dry run does not run docker"}};
+        .unchecked = {source ? PREPARE_NOT_BUILT
+                             : "whether the image is on this host or can be pulled: "
+                               "a dry run does not run docker"}};
     if (!source)
         warn_if_image_runs(call, args->from);
     dry_run_print_upgrade(call, &own, args->height);

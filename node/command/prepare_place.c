@@ -13,8 +13,9 @@ static void warn_if_unchanged(const struct command_call *call, const char *path)
         puts("warning: " UNCHANGED_WARNING);
 }
 
-/* Tries the binary at `path`, unless it is for a container, whose libraries it can need. One that is
- * from a plan runs in a sandbox until it is accepted. Returns whether the command can continue. */
+/* Tries the binary at `path`, unless it is for a container, whose libraries it can need. One that
+ * is from a plan runs in a sandbox until it is accepted. Returns whether the command can
+ * continue. */
 static bool try_binary(struct command_call *call, const char *path, bool is_staged,
                        struct prepare_try *result)
 {
@@ -112,9 +113,9 @@ static enum placing_answer rename_draft(struct placing *placing)
         return fail_step(placing, report_kept_binary(placing->call));
     if (placing->draft->replaces_current &&
         !((const struct prepare_wishes *)placing->call->wishes)->is_rescue)
-        puts(
-            "warning: this has replaced the binary of the current version. A node that has failed gets it at its next start. "
-            "For a node that works, run `stagger reboot`: that installs it in a turn, with a trial, and a crash would start it without one");
+        puts("warning: this has replaced the binary of the current version. A node that has "
+             "failed gets it at its next start. For a node that works, run `stagger reboot`: that "
+             "installs it in a turn, with a trial, and a crash would start it without one");
     print_binary(placing->call, &placing->result);
     return PLACING_YES;
 }
@@ -138,8 +139,8 @@ static enum placing_answer take_draft_back(struct placing *placing)
 
 typedef enum placing_answer step_runner(struct placing *placing);
 
-/* Tries the draft and places it, and takes it back if the request that it belongs to is refused. Returns
- * the exit status. */
+/* Tries the draft and places it, and takes it back if the request that it belongs to is refused.
+ * Returns the exit status. */
 static int place_draft(struct command_call *call, struct fetch_draft *draft)
 {
     static step_runner *const steps[] = {[PLACING_TRY] = try_draft,

@@ -34,8 +34,8 @@ static bool is_failure_certain(int status, const char *words)
            (strstr(words, "version `GLIBC_") && strstr(words, "not found"));
 }
 
-/* Runs `BINARY version` with its output in the file `log` of the temporary folder. Returns whether it
- * has succeeded, and sets *status like program_run_for_status(). */
+/* Runs `BINARY version` with its output in the file `log` of the temporary folder. Returns whether
+ * it has succeeded, and sets *status like program_run_for_status(). */
 static bool run_version_command(const char *path, const char *folder, char log[LOG_PATH_MAX],
                                 int *status, struct fault *fault)
 {
@@ -50,8 +50,8 @@ static bool run_version_command(const char *path, const char *folder, char log[L
            program_run_for_status(argv, home, log, VERSION_MS, status, fault);
 }
 
-/* Records a run that has not succeeded. In a sandbox it has failed only if the sandbox cannot be the
- * cause. The text leaves out the binary's path, which can be that of a draft. */
+/* Records a run that has not succeeded. In a sandbox it has failed only if the sandbox cannot be
+ * the cause. The text leaves out the binary's path, which can be that of a draft. */
 static void record_failure(const struct attempt *attempt, int status, const char *why)
 {
     struct prepare_try *result = attempt->result;

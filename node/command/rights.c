@@ -20,7 +20,8 @@
 /* --- the configuration --- */
 
 /* Drops privileges to the user who can write the configuration, so that its commands and paths
- * never get more rights than that user has. A question keeps them, and starts programs only as that user. */
+ * never get more rights than that user has. A question keeps them, and starts programs only as that
+ * user. */
 static bool yield_to_config_writer(const struct settings *settings, bool only_asks,
                                    struct fault *fault)
 {
@@ -35,8 +36,9 @@ static bool yield_to_config_writer(const struct settings *settings, bool only_as
 
 /* --- the node's home --- */
 
-/* Lets this process keep root's access to the backup folder, if the home's owner cannot create and remove backups there, and returns
- * whether it did. If the owner cannot even read the folder, it adds the right to search to `owner`. */
+/* Lets this process keep root's access to the backup folder, if the home's owner cannot create and
+ * remove backups there, and returns whether it did. If the owner cannot even read the folder, it
+ * adds the right to search to `owner`. */
 static bool admit_backup_folder(const struct settings *settings, struct rights_owner *owner)
 {
     const char *folder = backup_named_folder(settings);
@@ -62,8 +64,8 @@ static bool is_node_root(const struct settings *settings)
 }
 
 /* Switches to the owner of the node's home: for good, or reversibly if the command needs root
- * later. Before that it gives that owner the versions and the node's lock, if they are needed. Stays
- * root if the node runs as root, because it leaves files that the home's owner cannot read or
+ * later. Before that it gives that owner the versions and the node's lock, if they are needed.
+ * Stays root if the node runs as root, because it leaves files that the home's owner cannot read or
  * replace. */
 static bool become_home_owner(const struct settings *settings, struct command_needs needs,
                               struct fault *fault)
@@ -112,7 +114,8 @@ static bool change_rights(const struct settings *settings, enum command_rights r
     needs.root = needs.root || rights != COMMAND_AS_HOME_OWNER;
     if (become_home_owner(settings, needs, fault))
         return true;
-    /* Root cannot change its user here. That stops only what would change the home, or run its programs. */
+    /* Root cannot change its user here. That stops only what would change the home, or run its
+     * programs. */
     if (!needs.only_asks && rights != COMMAND_LOWERED)
         return false;
     *fault->text = '\0';
@@ -179,11 +182,10 @@ void command_explain_rights(const struct command_call *call)
     if (!is_denied)
         return;
     if (file && works_as_config_writer(call->settings))
-        stderr_say(
-            name,
-            "note: root works as the user %s, who can write the configuration: read it, then `" SETTINGS_PROTECT
-            " %s`",
-            user, shell_quote_word(file, word));
+        stderr_say(name,
+                   "note: root works as the user %s, who can write the configuration: "
+                   "read it, then `" SETTINGS_PROTECT " %s`",
+                   user, shell_quote_word(file, word));
     else if (home_explain_roots_data(call->settings, &why, &unused))
         stderr_say(name, "note: %s", why.text);
     else

@@ -12,8 +12,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* Prints the roll call, with `indent` before each line and at most `rows` missing validators. Prints
- * nothing if `report` is not an object. */
+/* Prints the roll call, with `indent` before each line and at most `rows` missing validators.
+ * Prints nothing if `report` is not an object. */
 void rollcall_print(FILE *out, const char *indent, const json_t *report, size_t rows);
 
 /* Prints the first `rows` validators of a list that has `count` in all, each with its share of the

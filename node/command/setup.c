@@ -328,8 +328,8 @@ static bool propose_height_switch(struct setup *setup, struct fault *fault)
     return settings_read_flag(setup->after, SETTING_UPGRADE_AT_HEIGHT, "yes", fault);
 }
 
-/* Sets process.user in the new settings if the node runs as root in a user's home. The agent cannot see that for itself once the node
- * and its unit are stopped. */
+/* Sets process.user in the new settings if the node runs as root in a user's home. The agent cannot
+ * see that for itself once the node and its unit are stopped. */
 static bool keep_node_root(struct setup *setup, struct fault *fault)
 {
     const struct host_node *node = setup->node;
@@ -343,8 +343,8 @@ static bool keep_node_root(struct setup *setup, struct fault *fault)
     return !is_root || settings_read_flag(setup->after, SETTING_PROCESS_USER, "root", fault);
 }
 
-/* Checks that an agent that takes the node over starts the same binary. One that was set up to run this
- * node before can have installed newer versions since. */
+/* Checks that an agent that takes the node over starts the same binary. One that was set up to run
+ * this node before can have installed newer versions since. */
 static bool check_takeover(struct setup *setup, struct fault *fault)
 {
     const struct host_node *node = setup->node;
@@ -591,10 +591,12 @@ static const struct command_input input = {
 
 const struct command command_setup = {
     SETUP,
-    "Finds the node on this host (units, processes, containers, cosmovisor, the node's RPC), "
-    "asks\nwhat it cannot find out, writes the agent's configuration, shows it and checks it. Every "
-    "setting\ncan be passed as an option, and is then not asked for. A second run changes "
-    "nothing.\n\nThe file is --config, $STAGGER_CONFIG or /etc/stagger/agent.conf. Each further node "
-    "on this host\n(--node-home) gets a file /etc/stagger/NAME.conf, and a service stagger@NAME that "
-    "reads it.",
+    "Finds the node on this host (units, processes, containers, cosmovisor, "
+    "the node's RPC), asks\n"
+    "what it cannot find out, writes the agent's configuration, shows it and checks it. "
+    "Every setting\n"
+    "can be passed as an option, and is then not asked for. A second run changes nothing.\n\n"
+    "The file is --config, $STAGGER_CONFIG or /etc/stagger/agent.conf. "
+    "Each further node on this host\n"
+    "(--node-home) gets a file /etc/stagger/NAME.conf, and a service stagger@NAME that reads it.",
     run_setup, .input = &input};

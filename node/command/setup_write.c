@@ -134,9 +134,8 @@ bool setup_choose_user(struct setup *setup, struct fault *fault)
         if (driver->starts && !driver->is_parent && upgrades)
             get_folder_owner(setup, settings_text(setup->after, SETTING_PROCESS_HOME), user);
         if (driver->runs_commands && setup->node && *setup->node->stop)
-            snprintf(
-                user, sizeof user, "%u",
-                (unsigned)setup->node->supervisor); /* the supervisor obeys only its own user */
+            /* the supervisor obeys only its own user */
+            snprintf(user, sizeof user, "%u", (unsigned)setup->node->supervisor);
         if (strcmp(user, "0") == 0)
             snprintf(user, sizeof user, "root");
         if (driver->is_parent)
@@ -478,7 +477,9 @@ bool setup_rehearse_writing(struct setup *setup, struct fault *fault)
     setup->config_user = choose_config_owner(setup);
     setup_add_line(
         setup->notes,
-        "not checked: whether the files can be written, whether they pass `stagger run --check-config` as the agent's user, and whether the validator belongs to the account: a dry run writes no file, and does not run the node's binary");
+        "not checked: whether the files can be written, whether they pass `stagger run "
+        "--check-config` as the agent's user, and whether the validator belongs to the account: "
+        "a dry run writes no file, and does not run the node's binary");
     return check_right_to_write(setup, fault) &&
            (!setup->import || !settings_need_account(setup->after) ||
             (locate_imported_key(setup, &place, fault) &&
@@ -562,9 +563,8 @@ static void check_as_agent_user(const struct setup *setup, FILE *out)
     struct fault fault;
     struct host_user user = setup->user;
     assert(settings);
-    if (user.uid == 0 &&
-        setup->config_user.uid !=
-            0) /* its settings apply with the rights of the user who can write it */
+    /* its settings apply with the rights of the user who can write it */
+    if (user.uid == 0 && setup->config_user.uid != 0)
         user = (struct host_user){.uid = setup->config_user.uid, .gid = setup->config_user.gid};
     if (!install_become(&setup->host, &user, setup->after))
         on_check_result(out, TOPIC_SETTINGS, false,
@@ -585,9 +585,9 @@ static void on_draft_result(void *owner, enum check_topic topic, bool is_fault, 
         on_check_result(owner, topic, is_fault, line);
 }
 
-/* Checks the settings of a dry run in this child process, and writes the faults to `out`. It has the
- * rights of the configuration's owner, since the agent's user has not got its own yet. Files in conf.d
- * can complete the settings, so with those nothing is judged. */
+/* Checks the settings of a dry run in this child process, and writes the faults to `out`. It has
+ * the rights of the configuration's owner, since the agent's user has not got its own yet. Files in
+ * conf.d can complete the settings, so with those nothing is judged. */
 static void check_draft(const struct setup *setup, FILE *out)
 {
     const struct host_user owner = {.uid = setup->config_user.uid, .gid = setup->config_user.gid};

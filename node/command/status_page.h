@@ -1,7 +1,7 @@
 /* The text of `stagger status`, formatted from the agent's answer. It decides nothing: two lines on
- * the same subject come from one value of the agent (struct validator_status), and the text under "why"
- * is not repeated. The first lines hold what someone in a hurry needs (verdict, problems, state,
- * reason and time), so a small terminal still shows them. */
+ * the same subject come from one value of the agent (struct validator_status), and the text under
+ * "why" is not repeated. The first lines hold what someone in a hurry needs (verdict, problems,
+ * state, reason and time), so a small terminal still shows them. */
 #ifndef STAGGER_NODE_COMMAND_STATUS_PAGE_H
 #define STAGGER_NODE_COMMAND_STATUS_PAGE_H
 
@@ -17,11 +17,12 @@ void status_page(FILE *out, const json_t *status);
 /* Does the same, and leaves nothing out. */
 void status_page_print_details(FILE *out, const json_t *status);
 
-/* Copies the time of day, "19:15:18 UTC", from a timestamp such as "2026-11-21T19:15:18.298Z". Returns
- * `text`. */
+/* Copies the time of day, "19:15:18 UTC", from a timestamp such as "2026-11-21T19:15:18.298Z".
+ * Returns `text`. */
 const char *status_page_format_clock(const char *time, char text[16]);
 
-/* Returns the size of the terminal on standard output; 80 by 24 if it reports none, or a tiny one. */
+/* Returns the size of the terminal on standard output; 80 by 24 if it reports none, or a tiny
+ * one. */
 struct winsize status_page_measure_terminal(void);
 
 /* Prints the text to fit a terminal of this size. Lines wrap between words. Only if the whole text

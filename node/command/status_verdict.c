@@ -15,8 +15,8 @@ static enum check_level get_level_at(const json_t *concerns, size_t index)
         message_parse_level(in_text(json_array_get(concerns, index), "level")));
 }
 
-/* Writes the worst problem's level and first clause, and how many more problems there are. The level
- * is the label of that problem's own line. */
+/* Writes the worst problem's level and first clause, and how many more problems there are. The
+ * level is the label of that problem's own line. */
 static void write_problem(const json_t *concerns, char *text, size_t size)
 {
     static const char *const words[] = {

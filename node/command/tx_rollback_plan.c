@@ -22,8 +22,8 @@ static bool has_text(const json_t *entry, const char *key, const char *text)
 
 /* --- the upgrade to undo --- */
 
-/* Returns the chain's current plan as a new entry of the history, or NULL if it has none or does not
- * answer. */
+/* Returns the chain's current plan as a new entry of the history, or NULL if it has none or does
+ * not answer. */
 static json_t *ask_current_plan(const char *command, const struct settings *settings)
 {
     struct fault ignored; /* the transaction asks again, and reports it */
@@ -86,8 +86,8 @@ struct previous_version {
     const json_t *entry; /* of that plan, or NULL */
 };
 
-/* Finds the version that the list's last upgrade has replaced. An entry has the plan by which the chain ran before
- * it, so this passes over plans that have installed no binary here. */
+/* Finds the version that the list's last upgrade has replaced. An entry has the plan by which the
+ * chain ran before it, so this passes over plans that have installed no binary here. */
 static struct previous_version find_previous_version(const json_t *list,
                                                      const struct settings *settings)
 {
@@ -138,7 +138,8 @@ static void note_surprises(const struct tx_wish *wish, const json_t *list,
                    name, fix);
 }
 
-/* Builds the plan that undoes the list's last upgrade. Returns NULL with a fault if it cannot work. */
+/* Builds the plan that undoes the list's last upgrade. Returns NULL with a fault if it cannot
+ * work. */
 static json_t *build_plan(const struct tx_wish *wish, const struct settings *settings,
                           const json_t *list, struct fault *fault)
 {

@@ -32,8 +32,8 @@ struct upgrade_observer_config {
     const char *const *urls;
     uint32_t count;
     bool watches;
-    /* Gets the status in the format of the agent's, as far as nodes know it. Its `ok` is false if no
-     * node answers. Returns false to end the watch. */
+    /* Gets the status in the format of the agent's, as far as nodes know it. Its `ok` is false if
+     * no node answers. Returns false to end the watch. */
     bool (*show)(void *owner, json_t *status);
     void *owner;
 };

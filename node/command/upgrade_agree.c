@@ -1,10 +1,10 @@
-/* `stagger upgrade prepare --height`: records an upgrade at a height that the validators have agreed
- * on (node/upgrade/agreed.h).
+/* `stagger upgrade prepare --height`: records an upgrade at a height that the validators have
+ * agreed on (node/upgrade/agreed.h).
  *
  *     would the agent take the plan? --> stage and try the version --> place it --> the agent takes the plan
  *
- * So a version that cannot be installed arms nothing. If the plan is refused after all, the version is
- * taken back (patch.h). */
+ * So a version that cannot be installed arms nothing. If the plan is refused after all, the version
+ * is taken back (patch.h). */
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -28,8 +28,8 @@
 
 /* --- with an agent --- */
 
-/* Sends the plan to the agent. Returns its answer, or NULL with a fault; *is_absent then says whether
- * no agent runs. */
+/* Sends the plan to the agent. Returns its answer, or NULL with a fault; *is_absent then says
+ * whether no agent runs. */
 static json_t *send_plan(struct command_call *call, const struct upgrade_agreement *wish,
                          bool only_checks, bool *is_absent)
 {
@@ -117,7 +117,8 @@ static void print_outlook(struct command_call *call)
 
 /* --- without an agent --- */
 
-/* Returns the chain's latest block as a node reports it, or else the last that this one has signed. */
+/* Returns the chain's latest block as a node reports it, or else the last that this one has
+ * signed. */
 static uint64_t find_latest_block(const struct settings *settings)
 {
     struct fault ignored;
@@ -131,8 +132,8 @@ static uint64_t find_latest_block(const struct settings *settings)
     return height;
 }
 
-/* Checks the plan, and unless `only_checks` writes it where the next agent finds it. Returns the exit
- * status. */
+/* Checks the plan, and unless `only_checks` writes it where the next agent finds it. Returns the
+ * exit status. */
 static int record_without_agent(struct command_call *call, const struct upgrade_agreement *wish,
                                 bool only_checks)
 {

@@ -51,7 +51,8 @@ static void insert_entry(json_t *list, json_t *entry)
 }
 
 /* Adds an upgrade that was planned for a Unix time to the history, unless it is there. `source`
- * says where it is known from; `verdict` is "pass", "fail", "unknown", or NULL if it is still to come. */
+ * says where it is known from; `verdict` is "pass", "fail", "unknown", or NULL if it is still to
+ * come. */
 static void insert_entry_at_time(json_t *list, const char *source, const char *name, int64_t time_s,
                                  const char *verdict, const char *reason)
 {
@@ -93,8 +94,8 @@ static enum history_match match_nodes_version(struct session *session,
     return history_match_version(plan, answers ? application.version : "");
 }
 
-/* Adds the plan that the chain runs by. One in turns becomes that at its time, whether or not anyone
- * has installed it, and so does a switch whose handler the running version has. */
+/* Adds the plan that the chain runs by. One in turns becomes that at its time, whether or not
+ * anyone has installed it, and so does a switch whose handler the running version has. */
 static void add_current_plan(json_t *list, struct session *session, const struct query_plan *plan)
 {
     const char *doubt = NULL;

@@ -157,8 +157,8 @@ static json_t *describe_votes(const struct node_view *view)
                      ballot->plan.vote_over);
 }
 
-/* Returns the status's `upgrade` object as far as the plan itself tells it. `head` is the latest block
- * of `chain`. */
+/* Returns the status's `upgrade` object as far as the plan itself tells it. `head` is the latest
+ * block of `chain`. */
 static json_t *describe_plan(const struct query_plan *plan, const char *chain, int64_t head,
                              bool halted)
 {
@@ -353,8 +353,8 @@ static bool add_chain_status(struct node_view *view, json_t *object, struct faul
     return true;
 }
 
-/* Learns the kind of chain from the node of these settings, or else keeps the last one. For a single
- * look it then waits for the roll call, and shortens the timeout during a halt. */
+/* Learns the kind of chain from the node of these settings, or else keeps the last one. For a
+ * single look it then waits for the roll call, and shortens the timeout during a halt. */
 static bool prepare_node_query(struct upgrade_query *query, struct settings *one,
                                struct fault *fault)
 {

@@ -186,8 +186,8 @@ static int fetch_binary(struct command_call *call, const char *scratch)
     return args->recheck ? recheck_list(call, args->binary) : prepare_place_binary(call);
 }
 
-/* A dry run keeps root for the agent's socket. It reads the file without it, as the same user as the
- * real command. */
+/* A dry run keeps root for the agent's socket. It reads the file without it, as the same user as
+ * the real command. */
 static int rehearse_without_root(struct command_call *call)
 {
     struct rights_owner writer = {.uid = 0};
@@ -199,8 +199,8 @@ static int rehearse_without_root(struct command_call *call)
     return command_scratch(call, fetch_binary, COMMAND_FAILED);
 }
 
-/* Checks the binary as far as that runs nothing, and prints what would become of it. Returns the exit
- * status. */
+/* Checks the binary as far as that runs nothing, and prints what would become of it. Returns the
+ * exit status. */
 static int run_dry_for_binary(struct command_call *call)
 {
     const struct prepare_wishes *args = call->wishes;
@@ -232,8 +232,8 @@ static int run_dry_for_binary(struct command_call *call)
     return COMMAND_DONE;
 }
 
-/* Finds cosmovisor's folders. A node that a unit or a command starts need not have any, and the fault
- * then says how it gets a new version. */
+/* Finds cosmovisor's folders. A node that a unit or a command starts need not have any, and the
+ * fault then says how it gets a new version. */
 static bool find_tree(struct cosmovisor *tree, const struct settings *settings, struct fault *fault)
 {
     const struct runtime_driver *driver = runtime_driver(settings);
@@ -252,7 +252,8 @@ static bool find_tree(struct cosmovisor *tree, const struct settings *settings, 
                      reinit->section, reinit->key);
 }
 
-/* Finds the folders of a cosmovisor in the node's container, if the operator has a file for them. */
+/* Finds the folders of a cosmovisor in the node's container, if the operator has a file for
+ * them. */
 static bool find_containers_tree(const struct command_call *call, struct cosmovisor *tree)
 {
     const struct prepare_wishes *args = call->wishes;
@@ -382,14 +383,16 @@ static const struct command_option options[] = {
     {"height", "HEIGHT", "with --name, the halt-height that the validators have agreed on",
      offsetof(struct prepare_wishes, height), .rule = {VALUE_WHOLE, 1, INT64_MAX, NULL}},
     {"dry-run", NULL,
-     "make the same checks and change nothing; print what would be put where, and the agent's steps at the upgrade",
+     "make the same checks and change nothing; print what would be put where, "
+     "and the agent's steps at the upgrade",
      .at = offsetof(struct prepare_wishes, dry_run)},
     {"force", NULL, "put the binary in place even if it fails its try",
      .at = offsetof(struct prepare_wishes, force), .is_in_full = true},
     {"stays-down", NULL, "with --height: you have made sure that nothing restarts the node",
      .at = offsetof(struct prepare_wishes, stays_down)},
     {"checksum", "SUM",
-     "the checksum that the file must have, as sha256:HEX or a line of sha256sum; `none` accepts a plan that has no checksum",
+     "the checksum that the file must have, as sha256:HEX or a line of sha256sum; "
+     "`none` accepts a plan that has no checksum",
      offsetof(struct prepare_wishes, checksum), .take = checksum_take_option},
     {"info", "TEXT", "with --name, the plan's `info`", .at = offsetof(struct prepare_wishes, info)},
     {"url", "URL", "with --name, where the binary or an archive with it is",
@@ -424,8 +427,8 @@ static const enum setting settings_used[] = {
     SETTING_DOCKER_CONTAINER,
     SETTING_COUNT,
 };
-/* Returns which privileges the command keeps: root for a container image or for the agent's socket, and access to
- * cosmovisor's folders. The file of --file is opened before they are dropped. */
+/* Returns which privileges the command keeps: root for a container image or for the agent's socket,
+ * and access to cosmovisor's folders. The file of --file is opened before they are dropped. */
 static struct command_needs list_needs(const struct command_call *call)
 {
     const struct prepare_wishes *args = call->wishes;
@@ -447,13 +450,15 @@ static const struct command_input input = {options,
 const struct command upgrade_prepare = {
     COMMAND,
     "Puts the binary of the scheduled upgrade in the place where the node will be started from,\n"
-    "unless it fails a try. It comes from the address in the plan, or from you. A download from the\n"
+    "unless it fails a try. It comes from the address in the plan, or from you. "
+    "A download from the\n"
     "plan is compared with the plan's checksum, if there is one. Your own file is not: pass\n"
     "--checksum for it. A binary that is there already is kept, unless you pass --file. The agent\n"
     "does the same by itself if process.download allows it. The plan's binary is tried in a\n"
     "sandbox, unless upgrade.mode is auto.\n\n"
     "With --height it also schedules an upgrade for which the chain has no plan. The agent sets\n"
-    "the node's halt-height, restarts it in its turn, and installs the version when it has halted.\n"
+    "the node's halt-height, restarts it in its turn, "
+    "and installs the version when it has halted.\n"
     "A different --height moves that upgrade, and `stagger upgrade cancel` drops it.",
     run_upgrade_prepare, .input = &input};
 

@@ -1,5 +1,5 @@
-/* `stagger upgrade status`, `go`, `cancel`, `give-up`, `retry` and `trust`: send a request about an upgrade
- * to the agent, and print its answer. */
+/* `stagger upgrade status`, `go`, `cancel`, `give-up`, `retry` and `trust`: send a request about an
+ * upgrade to the agent, and print its answer. */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -99,7 +99,8 @@ static void print_ready_power(FILE *out, const json_t *upgrade)
     else if (spare < 0 && bound > 0)
         print_labeled_line(
             out, "fallback",
-            "if the upgrade fails, the network cannot return to the old version by itself: validators with %" PRId64
+            "if the upgrade fails, the network cannot return to the old version by itself: "
+            "validators with %" PRId64
             " voting power have a remote signer, and must return by hand",
             bound);
     else if (spare < 0)
@@ -147,8 +148,8 @@ static void print_differing_binaries(FILE *out, const json_t *upgrade)
                            "most others have a different one: compare it with the plan's checksum");
 }
 
-/* Prints the three sums of who is ready for an upgrade at a height, and whom to call. Prints nothing
- * if the agents do not tell each other. */
+/* Prints the three sums of who is ready for an upgrade at a height, and whom to call. Prints
+ * nothing if the agents do not tell each other. */
 static void print_height_readiness(FILE *out, const json_t *sums)
 {
     print_labeled_line(out, "network", "%s", in_text(sums, "text"));
@@ -187,7 +188,8 @@ static void print_readiness(FILE *out, const json_t *status, const json_t *upgra
         print_unready_validators(out, upgrade);
 }
 
-/* Prints whether the network will get through the halt, whom to call, and what can be or was lost. */
+/* Prints whether the network will get through the halt, whom to call, and what can be or was
+ * lost. */
 static void print_outlook(FILE *out, const json_t *status)
 {
     const json_t *outlook = json_object_get(status, "outlook"), *one;
@@ -263,10 +265,10 @@ static void print_halt(FILE *out, const json_t *status)
     if (json_array_size(json_object_get(status, "nodes")) > 1 && rollcall_is_counted(report))
         print_labeled_line(out, "seen by", "%s", in_text(report, "node"));
     if (*in_text(status, "votes_error"))
-        print_labeled_line(
-            out, "votes",
-            "for the next block cannot be read, so it is not known whether the chain has halted: %s",
-            in_text(status, "votes_error"));
+        print_labeled_line(out, "votes",
+                           "for the next block cannot be read, "
+                           "so it is not known whether the chain has halted: %s",
+                           in_text(status, "votes_error"));
     if (*in_text(status, "query_error"))
         print_labeled_line(out, "queries", "get no answer, so plan and names can be missing: %s",
                            in_text(status, "query_error"));
@@ -410,8 +412,8 @@ static void print_unreachable_nodes(const char *command, const json_t *object)
     stderr_say(command, "%s", in_text(object, "text"));
 }
 
-/* Prints a status from the nodes of --node if it has changed, and sets the exit status. Returns false
- * if the output has failed. */
+/* Prints a status from the nodes of --node if it has changed, and sets the exit status. Returns
+ * false if the output has failed. */
 static bool on_node_status(void *owner, json_t *object)
 {
     const struct command_call *call = owner;
@@ -521,7 +523,8 @@ static const struct command_option options[] = {
     {"watch", NULL, "keep running, and show what changes", offsetof(struct arguments, watch),
      .only = STATUS},
     {"node", "URL",
-     "ask this node's RPC instead of an agent; can be passed several times, and the one that tells most counts",
+     "ask this node's RPC instead of an agent; can be passed several times, "
+     "and the one that tells most counts",
      offsetof(struct arguments, nodes), parse_node_option, STATUS, .many = true},
     {0}};
 static const struct command_input order = {options, control_settings, sizeof(struct arguments),
@@ -546,21 +549,23 @@ const struct command upgrade_status = {
 const struct command upgrade_go = {
     "upgrade go",
     "On KIRA, confirms the scheduled upgrade: it starts when its time has come, or now if the\n"
-    "chain has already halted for it. Needed once for each upgrade if upgrade.mode is ask. On other\n"
+    "chain has already halted for it. "
+    "Needed once for each upgrade if upgrade.mode is ask. On other\n"
     "chains too, it confirms that the node has halted at an agreed height, if the status asks for\n"
     "that.",
     run_upgrade_request, &order, .bit = ORDER};
 
 const struct command upgrade_cancel = {
     "upgrade cancel",
-    "Drops the upgrade that `stagger upgrade prepare --height` has scheduled on this host. An armed "
-    "node\nis restarted in its turn, and stays armed until then; one that has halted is started at "
-    "once.",
+    "Drops the upgrade that `stagger upgrade prepare --height` has scheduled on this host. "
+    "An armed node\n"
+    "is restarted in its turn, and stays armed until then; one that has halted is started at once.",
     run_upgrade_request, &order, .bit = ORDER};
 
 const struct command upgrade_give_up = {
     "upgrade give-up",
-    "KIRA: reports that this attempt makes no blocks. When validators with more than two thirds of\n"
+    "KIRA: reports that this attempt makes no blocks. "
+    "When validators with more than two thirds of\n"
     "the voting power report that, all abandon it and return to the old version.",
     run_upgrade_request, &order, .bit = ORDER};
 

@@ -112,29 +112,37 @@ static void on_agent_logged(void *owner, enum coord_level level, const char *tex
 static const char *explain_upgrade_state(const json_t *upgrade)
 {
     static const struct {
-        const char *state, *first,
-            *later; /* for the first attempt, and for later ones ("": the same) */
+        /* for the first attempt, and for later ones ("": the same) */
+        const char *state, *first, *later;
     } steps[] = {
         {"PREPARING",
          "The new version has to be in place, verified and tried, before the chain halts.", ""},
         {"READY",
-         "This host is ready. The node keeps running until the chain halts for the upgrade; leave this command running.",
+         "This host is ready. The node keeps running until the chain halts for the upgrade; "
+         "leave this command running.",
          ""},
         {"HALTED",
-         "The chain has halted. All validators have to continue after the same block, so the last one is compared.",
+         "The chain has halted. All validators have to continue after the same block, "
+         "so the last one is compared.",
          ""},
         {"STOPPING",
-         "The node is stopped, and its signing state is moved to where no node finds it: nothing can be signed twice.",
-         "The node is stopped, and its signing state is read: that decides whether it can abandon this attempt."},
+         "The node is stopped, and its signing state is moved to where no node finds it: "
+         "nothing can be signed twice.",
+         "The node is stopped, and its signing state is read: "
+         "that decides whether it can abandon this attempt."},
         {"BUILDING",
-         "The data of the halt is kept. The new version gets a copy of it, or a new genesis made from it.",
+         "The data of the halt is kept. The new version gets a copy of it, "
+         "or a new genesis made from it.",
          "The network returns to the old version, with the data of the halt."},
         {"AGREEING", "All validators have to start with the same genesis.", ""},
         {"LAUNCHED",
-         "The node is starting. Blocks come when more than two thirds of the voting power are back.",
-         "The node is starting with the old version. Blocks come when more than two thirds of the power are back."},
+         "The node is starting. Blocks come when more than two thirds of the "
+         "voting power are back.",
+         "The node is starting with the old version. "
+         "Blocks come when more than two thirds of the power are back."},
         {"ENROLLED",
-         "The chain makes blocks. The first 60 are a trial: if they stop, all return to the old version together.",
+         "The chain makes blocks. The first 60 are a trial: if they stop, "
+         "all return to the old version together.",
          "The chain makes blocks, and can still be rolled back."},
         {"FAILED",
          "This attempt makes no blocks. The next begins when more than two thirds report it.", ""},
@@ -284,7 +292,8 @@ static enum command_status print_upgrade_result(const struct foreground_run *for
         print_with_time("%s has failed: %s. The network continues with %s.", foreground->name,
                         in_text(entry, "reason"), *runs ? runs : "the previous version");
     print_with_time(
-        "The node keeps running. No agent takes care of it until you start one: `stagger run`, or the service.");
+        "The node keeps running. No agent takes care of it until you start one: `stagger run`, "
+        "or the service.");
     return passed ? COMMAND_DONE : COMMAND_FAILED;
 }
 
@@ -297,8 +306,8 @@ static enum command_status on_agent_stopped(void *owner)
     if (foreground->over)
         status = print_upgrade_result(foreground, entry);
     else
-        print_with_time(
-            "Interrupted. Start this or the agent again: it continues where it was. Until then the node stays as it is.");
+        print_with_time("Interrupted. Start this or the agent again: it continues where it was. "
+                        "Until then the node stays as it is.");
     json_decref(entry);
     return status;
 }
@@ -336,7 +345,8 @@ static int run_upgrade_in_foreground(struct command_call *call)
 
 static const struct command_option options[] = {
     {"digest", "HEX",
-     "SHA-256 of the next chain's genesis, as others have it; without it you are asked, if too few agents can compare it",
+     "SHA-256 of the next chain's genesis, as others have it; without it you are asked, "
+     "if too few agents can compare it",
      offsetof(struct foreground_run, digest), .take = parse_digest_option},
     {0}};
 /* Declares that the command writes backups and installs binaries, for dropping privileges. */
@@ -361,6 +371,7 @@ const struct command upgrade_run = {
     "new one makes no blocks. It does the work of `stagger run` with upgrade.mode = auto, and\n"
     "replaces it: only one of the two can run.\n\n"
     "Exit status 0: the new version is final; 4: it was abandoned, or this command was\n"
-    "interrupted; 2: no upgrade is scheduled. Ctrl-C is safe at any moment: start it again, and it\n"
+    "interrupted; 2: no upgrade is scheduled. Ctrl-C is safe at any moment: "
+    "start it again, and it\n"
     "continues.",
     run_upgrade_in_foreground, .input = &input};

@@ -1,7 +1,8 @@
 /* Runs `stagger upgrade status --node`: the queries of upgrade_observer.c, and the roll call.
  *
  * Both use one event loop. The queries wait for their answers, which can take long during a halt,
- * but the roll call keeps running in the meantime, and --watch shows each of its changes at once. */
+ * but the roll call keeps running in the meantime, and --watch shows each of its changes at
+ * once. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,8 +23,8 @@ struct observer {
     bool is_waiting;
 };
 
-/* Returns a new status: that of the latest query, brought up to date by the roll call. During a halt
- * it is enough that a node answers, even if its application does not. */
+/* Returns a new status: that of the latest query, brought up to date by the roll call. During a
+ * halt it is enough that a node answers, even if its application does not. */
 static json_t *compose_status(const struct observer *observer)
 {
     json_t *report = rollcall_get(observer->query.rollcall);

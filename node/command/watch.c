@@ -38,8 +38,8 @@ struct watch {
     int status;                  /* of --text */
     char *shown;                 /* the text that is on the terminal */
     zloop_t *loop;
-    struct wake *
-        reconnect_timer; /* timer for reconnecting, which closes the chain outside of its callbacks */
+    /* timer for reconnecting, which closes the chain outside of its callbacks */
+    struct wake *reconnect_timer;
     struct web *web;
     struct page *page;
     struct day_chart day;
@@ -70,8 +70,8 @@ static bool is_on_screen(const struct watch *watch)
     return watch->text && !watch->json && isatty(STDOUT_FILENO);
 }
 
-/* Prints the notes about the lists into at most `rows` rows, or only where to find them if they need
- * more. Clearing the screen has wiped out those on standard error. */
+/* Prints the notes about the lists into at most `rows` rows, or only where to find them if they
+ * need more. Clearing the screen has wiped out those on standard error. */
 static void print_list_notes(FILE *out, const struct watch_notes *notes, int columns, int rows)
 {
     char *text = NULL;

@@ -73,7 +73,8 @@ static size_t measure_field(const char *text)
     return *sign == '@' ? (size_t)(sign - text) + strcspn(sign, SEPARATORS) : length;
 }
 
-/* Cuts the next field out of the line at *rest. Returns NULL at its end or at a comment, which the number in "sentry #1" is not. */
+/* Cuts the next field out of the line at *rest. Returns NULL at its end or at a comment, which the
+ * number in "sentry #1" is not. */
 static char *cut_next_field(char **rest)
 {
     char *field = *rest + strspn(*rest, SEPARATORS);
@@ -107,7 +108,8 @@ static bool is_address(const char *field)
     return colon && colon[1] != '\0' && field + strspn(field, "0123456789-T") != colon;
 }
 
-/* Returns whether a line begins with a number such as "#1", and has further cells and an address. */
+/* Returns whether a line begins with a number such as "#1", and has further cells and an
+ * address. */
 static bool is_numbered_row(const char *line)
 {
     size_t digits = strspn(line + 1, "0123456789"), length = strcspn(line, "\n");
@@ -195,7 +197,8 @@ static void join_lines_of_cells(char *text)
     }
 }
 
-/* Returns the length of the cell at the start of a line, which ends at a separator outside of quotes and tokens. */
+/* Returns the length of the cell at the start of a line, which ends at a separator outside of
+ * quotes and tokens. */
 static size_t measure_cell(const char *text, char separator)
 {
     size_t at = measure_quotation(text);
@@ -265,8 +268,8 @@ static bool is_title_of_further_host(const char *title)
     return false;
 }
 
-/* Reads the titles, and finds the one column with addresses whose title fits best. If no column fits,
- * addresses are taken from whole lines. */
+/* Reads the titles, and finds the one column with addresses whose title fits best. If no column
+ * fits, addresses are taken from whole lines. */
 static void read_titles(char *heading, const char *rows, struct table *table)
 {
     struct column column = {.separator = heading[strcspn(heading, CELL_SEPARATORS)]};
@@ -316,8 +319,9 @@ static bool is_further_agent(const struct table *table, uint32_t number, const c
            !memmem(cell, length, ":2665", strlen(":2665"));
 }
 
-/* Cuts the part out of a row that names its agent: the cell in the agents' column, and `extra` more,
- * since unquoted separators can have moved it that far. Notes an address in any other cell. */
+/* Cuts the part out of a row that names its agent: the cell in the agents' column, and `extra`
+ * more, since unquoted separators can have moved it that far. Notes an address in any other
+ * cell. */
 static char *cut_agents_part(struct listing *listing, char *row, uint32_t extra)
 {
     const struct table *table = &listing->table;
@@ -415,8 +419,9 @@ static bool add_row(struct listing *listing, char *row, struct fault *fault)
     return true;
 }
 
-/* Returns whether the line at the start of `text` is a comment that can also be a row: its first cell
- * is a name such as "#paris" or is empty before a ";", and it has an address in the agents' column. */
+/* Returns whether the line at the start of `text` is a comment that can also be a row: its first
+ * cell is a name such as "#paris" or is empty before a ";", and it has an address in the agents'
+ * column. */
 static bool is_doubtful_comment(const char *text, struct column agents)
 {
     bool is_name = *text == '#' && agents.number > 0 && !isspace((unsigned char)text[1]);
@@ -491,8 +496,8 @@ static bool add_lines(struct listing *listing, char *text, size_t size, struct f
            fault_set(fault, "it lists no agent; expected lines such as 10.0.0.5:26680");
 }
 
-/* Prints and keeps a note that names the lines, if there are any. It quotes nothing, since rows have
- * tokens. */
+/* Prints and keeps a note that names the lines, if there are any. It quotes nothing, since rows
+ * have tokens. */
 static void print_note(const char *path, const struct noted_lines *lines, const char *what,
                        const struct listing *listing)
 {

@@ -17,12 +17,13 @@ struct watch_notes {
 };
 
 /* Adds the agent at this address, or those that this file lists; "-" is standard input. A fault
- * names the line, and never shows a token. The rows and addresses of a table that are left out get a
- * note on standard error, which is also appended to `notes`. */
+ * names the line, and never shows a token. The rows and addresses of a table that are left out get
+ * a note on standard error, which is also appended to `notes`. */
 MUST_CHECK bool watch_list_add_argument(struct watch_agents *agents, const char *argument,
                                         struct watch_notes *notes, struct fault *fault);
 
-/* Returns whether the argument is meant as a file: there is one of that name, or it cannot be a host's. */
+/* Returns whether the argument is meant as a file: there is one of that name, or it cannot be a
+ * host's. */
 bool watch_list_is_file_name(const char *argument);
 
 #endif

@@ -49,7 +49,8 @@ static const char *describe_state(const json_t *row)
     return problem ? in_text(problem, "text") : in_text(row, "headline");
 }
 
-/* Returns whether a text is one of the commands that agents advise, and that take nothing from it: no name, file or flag. */
+/* Returns whether a text is one of the commands that agents advise, and that take nothing from it:
+ * no name, file or flag. */
 static bool is_fixed_command(const char *text)
 {
     static const char *const commands[] = {
@@ -69,8 +70,9 @@ static bool is_plain_stagger_call(const char *text)
     return strncmp(text, "stagger ", strlen("stagger ")) == 0 && text[strspn(text, plain)] == '\0';
 }
 
-/* Writes the line about the remedy of the row's problem, or "" if it has none or the line does not fit into `columns`. The remedy comes
- * from another host, or from anyone on the way there, so only a fixed command is offered as the one to type. */
+/* Writes the line about the remedy of the row's problem, or "" if it has none or the line does not
+ * fit into `columns`. The remedy comes from another host, or from anyone on the way there, so only
+ * a fixed command is offered as the one to type. */
 static const char *describe_remedy(const json_t *row, size_t columns, char line[LINE_BYTES])
 {
     const char *remedy = in_text(find_problem(row), "remedy");
@@ -266,7 +268,8 @@ static const char *find_fitting_remedy(const json_t *row, uint32_t columns, char
     return describe_remedy(row, columns > strlen(INDENT) ? columns - strlen(INDENT) : 0, line);
 }
 
-/* Returns how many rows fit into `lines`, with one line for each problem, and takes theirs from it. */
+/* Returns how many rows fit into `lines`, with one line for each problem, and takes theirs from
+ * it. */
 static size_t count_fitting_rows(const json_t *rows, uint32_t columns, uint32_t *lines)
 {
     char line[LINE_BYTES];

@@ -11,7 +11,11 @@
 #define FIND_MS 10000
 #define CONTAINER "container "
 
-/* The script that replaces a service's container. Its first run for a plan records the previous image; if that tag has moved by the time of a restore, it is pointed back. The script's variables must not be environment variables, which Compose substitutes into its files. The step `look` reads those files too, long before the turn: if they no longer list the service, our override file alone would define an empty one. */
+/* The script that replaces a service's container. Its first run for a plan records the previous
+ * image; if that tag has moved by the time of a restore, it is pointed back. The script's variables
+ * must not be environment variables, which Compose substitutes into its files. The step `look`
+ * reads those files too, long before the turn: if they no longer list the service, our override
+ * file alone would define an empty one. */
 static const char script[] =
     "exec 2>&1\n"
     "set -ef\n"

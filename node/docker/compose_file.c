@@ -16,7 +16,8 @@
 #define CONFIG_MAX ((size_t)1 << 20)
 #define LABEL "com.docker.compose."
 
-/* Prints the project as JSON. Its own variables have lower-case names that it does not export, so Compose does not substitute them. */
+/* Prints the project as JSON. Its own variables have lower-case names that it does not export, so
+ * Compose does not substitute them. */
 static const char script[] =
     "set -f\n"
     "option=$1 project=$2 folder=$3 files=$4 variables=$5\n"
@@ -24,7 +25,8 @@ static const char script[] =
     "IFS=,\n"
     "for file in $files; do set -- \"$@\" --file \"$file\"; done\n"
     "for file in $variables; do set -- \"$@\" --env-file \"$file\"; done\n"
-    "cd \"$folder\" 2>/dev/null && exec docker compose \"$@\" config --format json $option 2>/dev/null\n";
+    "cd \"$folder\" 2>/dev/null && exec docker compose \"$@\" config --format json "
+    "$option 2>/dev/null\n";
 
 struct inspection {
     zloop_t *loop;
@@ -56,7 +58,8 @@ static json_t *inspect_container(const char *socket, const char *name)
     return inspection.container;
 }
 
-/* Writes the image that `docker compose config OPTION` shows for the service in these labels, or "". */
+/* Writes the image that `docker compose config OPTION` shows for the service in these labels, or
+ * "". */
 static void ask_for_image(const char *socket, const json_t *labels, const char *option,
                           char image[DOCKER_IMAGE_MAX])
 {

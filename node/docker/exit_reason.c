@@ -56,8 +56,8 @@ static void on_log_bytes(void *owner, const char *bytes, size_t size)
 
 static void request_tail(struct exit_reason *reader, uint32_t lines);
 
-/* Reports the failure to the owner, with the reason from the log if one was found. If the lines were
- * the end of a crash, it first reads further back, unless the owner would get lines twice. */
+/* Reports the failure to the owner, with the reason from the log if one was found. If the lines
+ * were the end of a crash, it first reads further back, unless the owner would get lines twice. */
 static void on_log_ended(void *owner, const struct docker_reply *reply)
 {
     struct exit_reason *reader = owner;

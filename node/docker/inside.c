@@ -212,8 +212,8 @@ static json_t *load_saved_file(const struct docker_inside *inside)
     return json_pack("{s:s}", "container", inside->name);
 }
 
-/* Saves the binary's path as soon as it is seen. An agent that next starts beside a stopped container would otherwise not know that a new
- * image leaves the binary as it is. */
+/* Saves the binary's path as soon as it is seen. An agent that next starts beside a stopped
+ * container would otherwise not know that a new image leaves the binary as it is. */
 static void save_binary_path(struct docker_inside *inside)
 {
     json_t *kept = load_saved_file(inside);

@@ -8,8 +8,10 @@
  *                                  SIGTERM to the node: a container's stop would kill it
  *     docker_inside_start_node()   the same, with the observed, saved or configured command
  *
- * N1 If the container's own command runs the node, none of this applies, and the saved command is erased.
- * N2 The start command is durable before the node is stopped, so an agent that crashes in between finds it.
+ * N1 If the container's own command runs the node, none of this applies, and the saved command is
+ *    erased.
+ * N2 The start command is durable before the node is stopped, so an agent that crashes in between
+ *    finds it.
  */
 #ifndef STAGGER_NODE_DOCKER_INSIDE_H
 #define STAGGER_NODE_DOCKER_INSIDE_H
@@ -24,8 +26,8 @@ struct docker_inside {
     const char *name;   /* docker.container */
     const char *folder; /* the agent's, where `how` is saved */
     int64_t grace_ms;   /* how long the node gets to exit */
-    uint64_t seen_run,
-        seen_binary; /* fingerprints of a run of the node, and of its file when that was first seen */
+    /* fingerprints of a run of the node, and of its file when that was first seen */
+    uint64_t seen_run, seen_binary;
     bool is_binary_copied; /* an entry point was seen to write that file at the container's start */
     void *owner;
     void (*done)(void *owner, bool ok, const char *text);

@@ -13,7 +13,8 @@
 #define OF_PROJECT "com.docker.compose.project"
 #define SERVICE "com.docker.compose.service"
 
-/* Prints "SERVICE HASH" as with the new image, if the file is still the one that the container was made by. */
+/* Prints "SERVICE HASH" as with the new image, if the file is still the one that the container was
+ * made by. */
 #define HASH                                                                                       \
     "h() { printf '{\"services\":{\"%s\":{\"image\":\"%s\"}}}' \"$service\" \"$1\" >\"$own\" && "  \
     "shift && docker compose \"$@\" -f \"$own\" config --hash \"$service\"; rm \"$own\"; }\n"      \
@@ -79,8 +80,9 @@ static void on_manifests(void *owner, const struct docker_reply *reply)
     create_container(r);
 }
 
-/* Requests the new image's manifests if Compose needs a digest, and returns whether it did. Compose 5.5 and later compare a manifest's
- * digest, earlier versions the image's id; the old container's label shows which. */
+/* Requests the new image's manifests if Compose needs a digest, and returns whether it did. Compose
+ * 5.5 and later compare a manifest's digest, earlier versions the image's id; the old container's
+ * label shows which. */
 static bool request_manifests(struct recreate *r)
 {
     const struct docker_request request = {.owner = r, .done = on_manifests};
@@ -103,7 +105,8 @@ static void on_hash_printed(void *owner, bool ok, const char *text)
         create_container(r);
 }
 
-/* Appends `flag` and a file to `words` for each file in the comma-separated `list`, which it splits in place. Returns the new count. */
+/* Appends `flag` and a file to `words` for each file in the comma-separated `list`, which it splits
+ * in place. Returns the new count. */
 static size_t add_file_flags(char *list, const char *flag, char *words[], size_t count)
 {
     for (char *file = list, *next; file != NULL && *file != '\0' && count < WORDS_MAX;
@@ -117,8 +120,9 @@ static size_t add_file_flags(char *list, const char *flag, char *words[], size_t
     return count;
 }
 
-/* Builds the shell command that prints Compose's hash, with "-p PROJECT --project-directory FOLDER -f FILE --env-file FILE" from the old
- * container's labels. The words point into `text`. Returns false if there are no files or they do not fit. */
+/* Builds the shell command that prints Compose's hash, with "-p PROJECT --project-directory FOLDER
+ * -f FILE --env-file FILE" from the old container's labels. The words point into `text`. Returns
+ * false if there are no files or they do not fit. */
 static bool build_hash_command(const struct recreate *r, char *text, size_t room, char *words[])
 {
     size_t count = 0;
@@ -150,7 +154,8 @@ static bool format_variable(char out[DOCKER_IMAGE_MAX + 32], const char *name, c
     return snprintf(out, DOCKER_IMAGE_MAX + 32, "%s=%s", name, value) < DOCKER_IMAGE_MAX + 32;
 }
 
-/* Starts Compose to compute the service's configuration hash with the new image. Returns false if it cannot be started. */
+/* Starts Compose to compute the service's configuration hash with the new image. Returns false if
+ * it cannot be started. */
 static bool start_hash_command(struct recreate *r)
 {
     char files[4096], *words[WORDS_MAX + 2];
@@ -184,8 +189,8 @@ static bool start_hash_command(struct recreate *r)
 
 /* --- starting and cancelling --- */
 
-/* Keeps the old image's description, which separates its defaults from the container's own options; the image can be missing. Then asks
- * Compose for its hash, or creates the container at once. */
+/* Keeps the old image's description, which separates its defaults from the container's own options;
+ * the image can be missing. Then asks Compose for its hash, or creates the container at once. */
 static void on_old_image_inspected(void *owner, const struct docker_reply *reply)
 {
     struct recreate *r = owner;

@@ -1,11 +1,13 @@
-/* Creates a container that replaces an existing one with a new image. It inspects the old image for its defaults, and asks Docker
- * Compose for its hash, because the next `up` would recreate a container that does not match its file.
+/* Creates a container that replaces an existing one with a new image. It inspects the old image for
+ * its defaults, and asks Docker Compose for its hash, because the next `up` would recreate a
+ * container that does not match its file.
  *
  *     GET /images/OLD/json --> `docker compose ... config --hash SERVICE`, once as the file is, and once with the new image in it
  *                                              |
  *                              POST /containers/create, with the label that `up` will look for once the file names that image
  *
- * If the first hash is not the old container's, the file has changed in other ways or cannot be read here, and the label stays as it is. */
+ * If the first hash is not the old container's, the file has changed in other ways or cannot be
+ * read here, and the label stays as it is. */
 #ifndef STAGGER_NODE_DOCKER_RECREATE_H
 #define STAGGER_NODE_DOCKER_RECREATE_H
 

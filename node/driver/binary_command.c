@@ -116,8 +116,8 @@ static void write_confined_image(struct runtime_beside *line, const struct binar
     line->bad |= alone.bad;
 }
 
-/* Mounts the home, and the folder that holds the data if data/ is a link. The image is never pulled: what someone has published under
- * its name is not what the council has voted for. */
+/* Mounts the home, and the folder that holds the data if data/ is a link. The image is never
+ * pulled: what someone has published under its name is not what the council has voted for. */
 bool binary_command_run_image(struct runtime_beside *line, const struct binary_image *about,
                               struct fault *fault)
 {

@@ -1,12 +1,12 @@
-/* Builds the command line that runs the node's binary separately from the node: for `version`, and for `export` and `init` while the
- * node is stopped.
+/* Builds the command line that runs the node's binary separately from the node: for `version`, and
+ * for `export` and `init` while the node is stopped.
  *
  *     process, systemd   HOME/cosmovisor/upgrades/v2/bin/sekaid                       by whom the data belong to
  *     docker             docker run --rm --network=none --volume=HOME:HOME ... IMAGE  with HOME where the host has it
  *     command            command.program, which is told the version
  *
- * Each is the start of a command line in the syntax of settings_words(). The caller appends the binary's arguments, and need not know
- * the driver. */
+ * Each is the start of a command line in the syntax of settings_words(). The caller appends the
+ * binary's arguments, and need not know the driver. */
 #ifndef STAGGER_NODE_DRIVER_BINARY_COMMAND_H
 #define STAGGER_NODE_DRIVER_BINARY_COMMAND_H
 
@@ -23,7 +23,8 @@ void binary_command_add_text(struct runtime_beside *line, const char *text);
 /* Checks that all arguments have fitted and could be quoted. */
 MUST_CHECK bool binary_command_check(const struct runtime_beside *line, struct fault *fault);
 
-/* Appends the binary of a version in cosmovisor's tree. Fails if it is missing or cannot run on this machine. */
+/* Appends the binary of a version in cosmovisor's tree. Fails if it is missing or cannot run on
+ * this machine. */
 MUST_CHECK bool binary_command_add_version(struct runtime_beside *line,
                                            const struct cosmovisor *tree, const char *version,
                                            struct fault *fault);
@@ -39,7 +40,8 @@ MUST_CHECK bool binary_command_run_program(struct runtime_beside *line,
                                            const struct settings *settings, const char *version,
                                            struct fault *fault);
 
-/* Writes the name of the image that an upgrade will look for: docker.upgrades, with the plan's name as the tag. */
+/* Writes the name of the image that an upgrade will look for: docker.upgrades, with the plan's name
+ * as the tag. */
 void binary_command_name_upgrade_image(const struct settings *settings, const char *name,
                                        char *image, size_t room);
 
@@ -48,8 +50,8 @@ const char *binary_command_find_engine(void);
 
 /* Describes how to run the node's binary in a separate container. */
 struct binary_image {
-    const char *socket,
-        *home; /* on this host; a NULL home or a program "" means that a setting is missing */
+    /* on this host; a NULL home or a program "" means that a setting is missing */
+    const char *socket, *home;
     const char *container;              /* the node's, whose mounts it has too */
     const char *image, *program, *user; /* program: as the image has it; user: "" is the image's */
 };

@@ -50,7 +50,8 @@ static bool hook_has_part(char *const *words, const char *part)
     return false;
 }
 
-/* Returns whether the hook names a file of variables, and learns the new image from the Engine or from the agent. */
+/* Returns whether the hook names a file of variables, and learns the new image from the Engine or
+ * from the agent. */
 static bool writes_variables(char *const *hook)
 {
     return hook_has_part(hook, VARIABLES) &&
@@ -94,8 +95,8 @@ static bool check_variables_writable(char *const *words, struct fault *why)
     return true;
 }
 
-/* Checks that Compose's files have the image that runs, and that `hook`, which can be NULL, will keep it so. The hook is only read:
- * whether it works shows in those files after a turn. */
+/* Checks that Compose's files have the image that runs, and that `hook`, which can be NULL, will
+ * keep it so. The hook is only read: whether it works shows in those files after a turn. */
 static bool check_image_is_kept(const struct compose_file *file, char *const *hook,
                                 struct fault *why)
 {

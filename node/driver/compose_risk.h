@@ -10,10 +10,12 @@ enum compose_risk {
     COMPOSE_GOES_BACK, /* it brings the old image back, now or after the next new version */
 };
 
-/* Judges the node's container with the rights of the calling user, which should be the agent's. Explains any risk in `why`. */
+/* Judges the node's container with the rights of the calling user, which should be the agent's.
+ * Explains any risk in `why`. */
 enum compose_risk compose_judge_risk(const struct settings *settings, struct fault *why);
 
-/* Returns whether `post_start` writes the image into a project's .env among its arguments, like the guide's hook. It asks neither Compose nor the Engine. */
+/* Returns whether `post_start` writes the image into a project's .env among its arguments, like the
+ * guide's hook. It asks neither Compose nor the Engine. */
 bool compose_has_image_hook(const struct settings *settings);
 
 #endif

@@ -73,8 +73,8 @@ static void describe_state(struct container *container, const char *name,
                        name, seen->exit_code, seen->said);
 }
 
-/* Returns whether the container has exited without being told to stop. Status 0 counts too, because it can hide a failure, as in `sekaid
- * start | tee log`. */
+/* Returns whether the container has exited without being told to stop. Status 0 counts too, because
+ * it can hide a failure, as in `sekaid start | tee log`. */
 static bool has_exited(const struct docker_container *seen)
 {
     bool ran = docker_container_has_run(seen);
@@ -164,7 +164,8 @@ bool container_run_version(const struct container *container, const struct docke
     return binary_command_run_image(beside, &about, fault);
 }
 
-/* Returns the mount that holds this path of the container, or NULL. The Engine lists mounts in no order, and the longest path covers the others. */
+/* Returns the mount that holds this path of the container, or NULL. The Engine lists mounts in no
+ * order, and the longest path covers the others. */
 static const struct docker_mount *find_covering_mount(const struct docker_container *seen,
                                                       const char *path)
 {

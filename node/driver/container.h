@@ -1,4 +1,5 @@
-/* Tracks the node's container for node/driver/docker.c: its health, its image, and whether it has exited. */
+/* Tracks the node's container for node/driver/docker.c: its health, its image, and whether it has
+ * exited. */
 #ifndef STAGGER_NODE_DRIVER_CONTAINER_H
 #define STAGGER_NODE_DRIVER_CONTAINER_H
 
@@ -19,13 +20,15 @@ struct container {
 /* Checks that docker.container is set to a valid container name. */
 MUST_CHECK bool container_check_name(const struct settings *settings, struct fault *fault);
 
-/* Updates `container` from an inspection of the container `name`. With `ignores_check`, a pending health check counts as passed, since a
- * node without blocks might fail it. Returns true if the container has exited by itself since the last call; `fall` then describes that. */
+/* Updates `container` from an inspection of the container `name`. With `ignores_check`, a pending
+ * health check counts as passed, since a node without blocks might fail it. Returns true if the
+ * container has exited by itself since the last call; `fall` then describes that. */
 bool container_update(struct container *container, const char *name,
                       const struct docker_container *seen, bool ignores_check,
                       char fall[RUNTIME_TEXT_MAX]);
 
-/* Returns how long the container gets to stop: docker.grace, or its own time if that is longer than the default. */
+/* Returns how long the container gets to stop: docker.grace, or its own time if that is longer than
+ * the default. */
 int64_t container_find_grace_ms(const struct settings *settings,
                                 const struct docker_container *seen);
 
@@ -43,7 +46,8 @@ MUST_CHECK bool container_run_version(const struct container *container,
                                       const struct settings *settings, const char *version,
                                       struct runtime_beside *beside, struct fault *fault);
 
-/* Does what runtime_find_volume_binary() says. `inside` has the path from the node's command line. */
+/* Does what runtime_find_volume_binary() says. `inside` has the path from the node's command
+ * line. */
 struct volume_binary container_find_volume_binary(const struct container *container,
                                                   struct docker_inside *inside);
 

@@ -1,7 +1,9 @@
-/* Defines the interface of a driver: its traits, the settings that `stagger setup` writes for it, and the functions that the runtime calls
- * (node/runtime/runtime.h). Code asks for a trait, and never compares the names of drivers.
+/* Defines the interface of a driver: its traits, the settings that `stagger setup` writes for it,
+ * and the functions that the runtime calls (node/runtime/runtime.h). Code asks for a trait, and
+ * never compares the names of drivers.
  *
- * Any module can include this header, as it needs only the settings. The drivers themselves are above the runtime. */
+ * Any module can include this header, as it needs only the settings. The drivers themselves are
+ * above the runtime. */
 #ifndef STAGGER_NODE_DRIVER_DRIVER_H
 #define STAGGER_NODE_DRIVER_DRIVER_H
 
@@ -52,7 +54,8 @@ struct runtime_setting {
     const char *variable; /* of the environment, that can stand in for it; may be NULL */
 };
 
-/* A command for people to type: these words, and the value of a setting. Without words that value is the whole command. */
+/* A command for people to type: these words, and the value of a setting. Without words that value
+ * is the whole command. */
 struct runtime_line {
     bool exists;
     const char *words[5];
@@ -73,9 +76,11 @@ struct runtime_driver {
 
     /* The agent stops and starts the node; otherwise its operator does. */
     bool starts;
-    /* The node is a process of the agent's: it has the agent's user and environment, and prints where the agent does. */
+    /* The node is a process of the agent's: it has the agent's user and environment, and prints
+     * where the agent does. */
     bool is_parent;
-    /* Versions are binaries in cosmovisor's tree, between which the driver switches; it has no word of its own to keep. */
+    /* Versions are binaries in cosmovisor's tree, between which the driver switches; it has no word
+     * of its own to keep. */
     bool keeps_tree;
     /* They may be there: a tree is used if the node has one. True for all that keep it. */
     bool uses_tree;
@@ -84,7 +89,8 @@ struct runtime_driver {
     /* The operator's commands do it all, and only they know what they have done. */
     bool runs_commands;
 
-    /* How `stagger setup` recognises its nodes, and what it writes. If the driver names a node, the first setting says which. */
+    /* How `stagger setup` recognises its nodes, and what it writes. If the driver names a node, the
+     * first setting says which. */
     enum runtime_keeper keeper;
     bool names_node;
     struct runtime_setting settings[RUNTIME_FOUND_MAX]; /* ends with FOUND_NOTHING */
@@ -130,7 +136,8 @@ struct runtime_driver {
 SETTINGS_RUNTIMES(RUNTIME_DECLARE)
 #undef RUNTIME_DECLARE
 
-/* Returns the driver that the settings choose. A runtime keeps the one that it was created with (runtime_traits()). */
+/* Returns the driver that the settings choose. A runtime keeps the one that it was created with
+ * (runtime_traits()). */
 const struct runtime_driver *runtime_driver(const struct settings *settings);
 
 /* Returns the first driver that handles nodes with this kind of supervisor. */

@@ -41,7 +41,8 @@ static bool is_status_of_crash(int64_t status)
 
 /* --- Docker --- */
 
-/* Returns whether a word or variable in the list mentions the option, even within a shell's line. */
+/* Returns whether a word or variable in the list mentions the option, even within a shell's
+ * line. */
 static bool mentions_halt_height(const json_t *list)
 {
     for (size_t i = 0; i < json_array_size(list); i++) {

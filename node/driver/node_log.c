@@ -63,8 +63,8 @@ static void on_line(void *owner, const char *line)
         log->line(log->owner, line);
 }
 
-/* Looks for failures in the log's tail after offset `since`, and calls done() if there was anything to read. A file that has become
- * shorter was cut or replaced, so all of its tail is new. */
+/* Looks for failures in the log's tail after offset `since`, and calls done() if there was anything
+ * to read. A file that has become shorter was cut or replaced, so all of its tail is new. */
 static void scan_log_file(struct node_log *log, const char *path, int64_t since)
 {
     int OPENED file = open_log(path);
@@ -110,8 +110,9 @@ static void on_journal_read(void *owner, bool ok, const char *text)
     log->done(log->owner, &log->found);
 }
 
-/* Starts `journalctl` for the unit's lines since that Unix time. It goes backwards, and `head` ends it. Its own option --lines keeps the oldest
- * lines before systemd 254, and together with --reverse it skips the newest ones before systemd 245. */
+/* Starts `journalctl` for the unit's lines since that Unix time. It goes backwards, and `head` ends
+ * it. Its own option --lines keeps the oldest lines before systemd 254, and together with --reverse
+ * it skips the newest ones before systemd 245. */
 static void start_journal_scan(struct node_log *log, int64_t since_ms)
 {
     char unit[300], since[40];

@@ -4,7 +4,8 @@
  *     process.log         that file, with any other driver
  *     systemd, docker     what `journalctl` or the Engine has
  *
- * Only lines since the node last made progress count. A healthy node logs a wrong app hash too, when someone else proposes a bad block.
+ * Only lines since the node last made progress count. A healthy node logs a wrong app hash too,
+ * when someone else proposes a bad block.
  */
 #ifndef STAGGER_NODE_DRIVER_NODE_LOG_H
 #define STAGGER_NODE_DRIVER_NODE_LOG_H

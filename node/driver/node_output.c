@@ -53,7 +53,8 @@ static int open_offset_file(const struct node_output *output, int flags)
     return open(path, flags | O_NOFOLLOW | O_CLOEXEC, S_IRUSR | S_IWUSR);
 }
 
-/* Records how much of the log is forwarded. This need not be durable: at worst some lines are in the journal twice. */
+/* Records how much of the log is forwarded. This need not be durable: at worst some lines are in
+ * the journal twice. */
 static void save_sent_offset(struct node_output *output, int64_t sent)
 {
     int OPENED file = output->forwards ? open_offset_file(output, O_WRONLY | O_CREAT) : -1;
@@ -62,7 +63,8 @@ static void save_sent_offset(struct node_output *output, int64_t sent)
         (void)dprintf(file, "%20" PRId64 "\n", output->sent);
 }
 
-/* Reads how much of the log is forwarded. Without a record, the log is from a time without forwarding, and is skipped. */
+/* Reads how much of the log is forwarded. Without a record, the log is from a time without
+ * forwarding, and is skipped. */
 static void load_sent_offset(struct node_output *output)
 {
     RIGHTS_OF(output->user);

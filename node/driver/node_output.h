@@ -1,8 +1,10 @@
-/* Looks after node.log, to which the driver `process` sends the node's output. The node writes to a file, so that nothing can block or
- * break its output while the agent is away, and so that the agent can read its last lines.
+/* Looks after node.log, to which the driver `process` sends the node's output. The node writes to a
+ * file, so that nothing can block or break its output while the agent is away, and so that the
+ * agent can read its last lines.
  *
- * The file is looked at shortly after each write, and kept below 128 MiB while the agent runs. If the agent's own output is the journal of systemd, new lines are passed on to it; node.log.sent says how
- * far, for the next agent.
+ * The file is looked at shortly after each write, and kept below 128 MiB while the agent runs. If
+ * the agent's own output is the journal of systemd, new lines are passed on to it; node.log.sent
+ * says how far, for the next agent.
  */
 #ifndef STAGGER_NODE_DRIVER_NODE_OUTPUT_H
 #define STAGGER_NODE_DRIVER_NODE_OUTPUT_H
@@ -22,7 +24,8 @@ void node_output_destroy(struct node_output **output);
  * node.log.1. Records where this start's output begins. Returns -1 with a fault. */
 int node_output_open(struct node_output *output, struct fault *fault);
 
-/* Writes the line that says best why the node that was started last has exited (node/base/reason.h), or "". */
+/* Writes the line that says best why the node that was started last has exited
+ * (node/base/reason.h), or "". */
 void node_output_find_reason(struct node_output *output, char *line, size_t room);
 
 #endif

@@ -63,7 +63,8 @@ bool preupgrade_is_due(const struct cosmovisor *tree, const char *version, bool 
 
 /* --- the note of DCL's script --- */
 
-/* Writes the path of DCL's upgrade.info, and returns the offset of the 1 in UPGRADE_IS_RUNNING=1; -1 if there is none. */
+/* Writes the path of DCL's upgrade.info, and returns the offset of the 1 in UPGRADE_IS_RUNNING=1;
+ * -1 if there is none. */
 static off_t find_running_flag(const struct cosmovisor *tree, char path[COSMOVISOR_PATH_MAX])
 {
     char text[NOTE_MAX + 1];
@@ -102,7 +103,8 @@ static void on_line(void *owner, const char *text)
     run->config.line(run->config.owner, text);
 }
 
-/* Starts a command with cosmovisor's variables and the hooks' timeout. If it is `tied`, it ends with the agent. */
+/* Starts a command with cosmovisor's variables and the hooks' timeout. If it is `tied`, it ends
+ * with the agent. */
 static bool start_child(struct preupgrade *run, char *const *argv, bool tied,
                         void (*done)(void *owner, bool ok, const char *text), struct fault *fault)
 {
@@ -129,7 +131,8 @@ static bool start_child(struct preupgrade *run, char *const *argv, bool tied,
     return run->errand != NULL;
 }
 
-/* Frees `run`, and reports to the owner how `what` has ended, with its last line of output after a failure. */
+/* Frees `run`, and reports to the owner how `what` has ended, with its last line of output after a
+ * failure. */
 static void finish_run(struct preupgrade *run, bool ok, const char *what, const char *text)
 {
     const struct preupgrade_config config = run->config;
@@ -143,8 +146,8 @@ static void finish_run(struct preupgrade *run, bool ok, const char *what, const 
 
 /* --- a binary that ignores its arguments --- */
 
-/* Stops a binary that has started a node instead of running `pre-upgrade`. The timer repeats this until it has exited, because a child
- * that a dead agent has left might be ended first. */
+/* Stops a binary that has started a node instead of running `pre-upgrade`. The timer repeats this
+ * until it has exited, because a child that a dead agent has left might be ended first. */
 static void stop_commandless_binary(struct preupgrade *run)
 {
     run->has_no_commands = true;
@@ -204,8 +207,8 @@ static bool start_preupgrade(struct preupgrade *run, struct fault *fault)
 }
 
 /* Makes the new version current until the run ends, as cosmovisor does, for a wrapper script that
- * names its libraries by that link. It is the second choice: if the agent is killed in that time, the
- * next one takes the upgrade for installed. */
+ * names its libraries by that link. It is the second choice: if the agent is killed in that time,
+ * the next one takes the upgrade for installed. */
 static bool lend_current_link(struct preupgrade *run, struct fault *fault)
 {
     run->runs--;
@@ -213,7 +216,8 @@ static bool lend_current_link(struct preupgrade *run, struct fault *fault)
            cosmovisor_switch(run->config.tree, run->config.version, true, fault);
 }
 
-/* Runs `pre-upgrade` again if it could not be loaded, or its exit status asks for that and retries are left. Otherwise reports the result. */
+/* Runs `pre-upgrade` again if it could not be loaded, or its exit status asks for that and retries
+ * are left. Otherwise reports the result. */
 static void on_preupgrade_exited(void *owner, bool ok, const char *text)
 {
     struct preupgrade *run = owner;
@@ -242,7 +246,8 @@ static void on_preupgrade_exited(void *owner, bool ok, const char *text)
                "`pre-upgrade`", text);
 }
 
-/* Continues with `pre-upgrade` after the operator's script, unless the script has failed or the binary lacks that command. */
+/* Continues with `pre-upgrade` after the operator's script, unless the script has failed or the
+ * binary lacks that command. */
 static void on_script_exited(void *owner, bool ok, const char *text)
 {
     struct preupgrade *run = owner;
@@ -254,7 +259,8 @@ static void on_script_exited(void *owner, bool ok, const char *text)
         finish_run(run, false, "`pre-upgrade`:", fault.text);
 }
 
-/* Writes the path of the operator's pre-upgrade script, or "" if none is set. Fails if it cannot be run. */
+/* Writes the path of the operator's pre-upgrade script, or "" if none is set. Fails if it cannot be
+ * run. */
 static bool find_script(const struct cosmovisor *tree, char path[COSMOVISOR_PATH_MAX],
                         struct fault *fault)
 {

@@ -1,4 +1,5 @@
-/* Builds the commands that the operator is advised to type when no driver can bring the node back. */
+/* Builds the commands that the operator is advised to type when no driver can bring the node
+ * back. */
 #ifndef STAGGER_NODE_DRIVER_REMEDY_H
 #define STAGGER_NODE_DRIVER_REMEDY_H
 
@@ -26,8 +27,9 @@ struct advice remedy_advise_start(const struct settings *settings);
 /* Returns advice on how to see the node's own log. */
 struct advice remedy_advise_log(const struct settings *settings);
 
-/* Returns a warning that the node outlives its agent, with the command that stops it: anyone who moves a validator to a different host
- * must know. The text is "" if no node is known to be left. */
+/* Returns a warning that the node outlives its agent, with the command that stops it: anyone who
+ * moves a validator to a different host must know. The text is "" if no node is known to be
+ * left. */
 struct advice remedy_warn_node_outlives_agent(const struct settings *settings);
 
 #endif

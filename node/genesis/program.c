@@ -33,8 +33,8 @@
 #define ERROR_LINE_MAX 1000 /* with the paths that are then shortened */
 #define ROOM_CHECK_MS 100
 #define CONFINED_RUNS_MAX 64
-#define QUERY_THREADS                                                                              \
-    "GOMAXPROCS=2" /* each thread's stack counts as memory, and Go starts one for each core */
+/* each thread's stack counts as memory, and Go starts one for each core */
+#define QUERY_THREADS "GOMAXPROCS=2"
 
 static const uint16_t no_ports[SANDBOX_PORTS] = {0};
 
@@ -111,7 +111,8 @@ static struct {
     uint64_t limit;
 } runs;
 
-/* Returns whether the binary is only asked for its version or its default files, and so loads no state. */
+/* Returns whether the binary is only asked for its version or its default files, and so loads no
+ * state. */
 static bool is_query(const char *const *argv)
 {
     return argv[1] && (strcmp(argv[1], "version") == 0 || strcmp(argv[1], "init") == 0);
@@ -132,7 +133,8 @@ static void add_confined_run(pid_t pid, int output)
     runs.outputs[runs.count++] = fcntl(output, F_DUPFD_CLOEXEC, 0);
 }
 
-/* Kills what is left of a run in a sandbox, and forgets it. No child can leave its process group. Other runs are left alone. */
+/* Kills what is left of a run in a sandbox, and forgets it. No child can leave its process group.
+ * Other runs are left alone. */
 static void end_confined_run(pid_t pid)
 {
     for (size_t i = 0; i < runs.count; i++) {
@@ -145,7 +147,8 @@ static void end_confined_run(pid_t pid)
     }
 }
 
-/* Kills the runs in a sandbox if they use too much memory, and writes that into their logs as their error. */
+/* Kills the runs in a sandbox if they use too much memory, and writes that into their logs as their
+ * error. */
 static void enforce_memory_limit(void)
 {
     if (runs.count == 0 || sandbox_memory_enforce(runs.groups, runs.count, runs.limit))

@@ -32,8 +32,9 @@ MUST_CHECK bool program_can_be_confined(const char *path, const char *node_home,
 pid_t program_start_node(const char *const *argv, const char *home, const char *log,
                          const uint16_t ports[SANDBOX_PORTS], struct fault *fault);
 
-/* Waits at most `ms` for the child to exit. Returns true if it has, with *status as from
- * wait(2). In the meantime it kills the runs in a sandbox if they use too much memory (node/base/sandbox_memory.h). */
+/* Waits at most `ms` for the child to exit. Returns true if it has, with *status as from wait(2).
+ * In the meantime it kills the runs in a sandbox if they use too much memory
+ * (node/base/sandbox_memory.h). */
 bool program_wait_for_exit(pid_t pid, int ms, int *status);
 
 /* Runs `argv` in the folder `home`, with its output appended to run.log there, and waits at most

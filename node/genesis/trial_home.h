@@ -20,8 +20,8 @@ MUST_CHECK bool trial_home_configure(const struct trial *trial, unsigned number,
 MUST_CHECK bool trial_write_state(struct trial *trial, struct state *genesis,
                                   const struct state_sink *sink, struct fault *fault);
 
-/* Sets the fault to the error in a node's log, with the module and field that it mentions, or to `otherwise` if there is none. Always
- * returns false. */
+/* Sets the fault to the error in a node's log, with the module and field that it mentions, or to
+ * `otherwise` if there is none. Always returns false. */
 bool trial_report_failure(const char *log, const char *otherwise, struct fault *fault);
 
 #endif

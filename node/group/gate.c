@@ -25,15 +25,16 @@ static bool has_halted_for_upgrade(const struct agent *agent)
 }
 
 /* Returns whether the validator is in the set of a chain that moves and signs nothing, or cannot
- * sign until its node has read the signing state again. If its own blocks do not show that, the last
- * alarm does, for a request that the operator has made since its last signature. */
+ * sign until its node has read the signing state again. If its own blocks do not show that, the
+ * last alarm does, for a request that the operator has made since its last signature. */
 static bool is_validator_mute(const struct agent *agent)
 {
     const struct agent_alarm *alarm = &agent->alarm;
     bool is_asked = agent->group->wanted.ms == 0 || agent->turn.asked_ms > alarm->evidence.made_ms;
     if (agent->guard.signing.needs_restart || (alarm->answer == ALARM_RINGS && is_asked))
         return true;
-    /* The core judges at its own block. The view can be ahead, with the validator back in the set. */
+    /* The core judges at its own block. The view can be ahead, with the validator back in the
+     * set. */
     const struct view *view = agent_view(agent);
     const struct coord *core = &agent->core;
     return agent_is_ready(agent) && view_pulse(view, core->head) &&
@@ -74,8 +75,8 @@ static struct group_request describe_request(const struct agent *agent)
         .held_back_by = agent->node.held_back_by - 1};
 }
 
-/* Returns whether the member would report a different version if it ran the binary with this name. The
- * app version is the chain's, so this node's answer counts too. */
+/* Returns whether the member would report a different version if it ran the binary with this name.
+ * The app version is the chain's, so this node's answer counts too. */
 static bool would_report_otherwise(const struct agent_group *group, uint32_t member,
                                    const char *name)
 {
@@ -86,8 +87,8 @@ static bool would_report_otherwise(const struct agent_group *group, uint32_t mem
            !version_name_is_ahead(name, facts->version, app_version);
 }
 
-/* The binary is asked only if that decides, and a member counts as lacking it until the answer. If it
- * cannot be asked, the name in the request has to do. */
+/* The binary is asked only if that decides, and a member counts as lacking it until the answer. If
+ * it cannot be asked, the name in the request has to do. */
 void group_compare_versions(struct agent *agent)
 {
     struct agent_group *group = agent->group;
@@ -158,7 +159,8 @@ static bool is_return_stalled(const struct coord *core)
 }
 
 /* A validator that pauses for its turn joins the chain's queue in its window. From then on the slot
- * is no reason to leave a permit unused, or the two might never meet: it waits for that when paused. */
+ * is no reason to leave a permit unused, or the two might never meet: it waits for that when
+ * paused. */
 bool group_is_waited_for(const struct agent *agent, enum group_reason reason)
 {
     const struct coord_memory *m = &agent->core.memory;

@@ -28,15 +28,16 @@ void group_close(struct agent *agent);
 
 /* --- gate.c --- */
 
-/* Takes note of whether a turn is requested, and returns whether the core must not begin one now. */
+/* Takes note of whether a turn is requested, and returns whether the core must not begin one
+ * now. */
 bool group_withholds_turn(struct agent *agent);
 
 /* Takes note that the operator's reboot was accepted, which forgives the losses up to now. */
 void group_note_reboot(struct agent *agent);
 
 enum group_telling { GROUP_TELLS_VERSIONS, GROUP_CANNOT_TELL, GROUP_ASKS_VERSION };
-/* Returns whether the members can tell this target from the present version by what nodes report. Only then do they see every rollback.
- * While the target's binary is being asked, call it again. */
+/* Returns whether the members can tell this target from the present version by what nodes report.
+ * Only then do they see every rollback. While the target's binary is being asked, call it again. */
 enum group_telling group_judge_telling(struct agent *agent, const char *target);
 
 /* Takes note that an upgrade wants a restart without a halt, at a moment that the chain has chosen.
@@ -64,7 +65,8 @@ bool group_end_stop(struct agent *agent);
 /* Returns whether the turn has begun, and the node keeps running until its slot. */
 bool group_delays_stop(const struct agent *agent);
 
-/* Returns for how much longer than its work a validator might be paused, as it waits for its slot. */
+/* Returns for how much longer than its work a validator might be paused, as it waits for its
+ * slot. */
 int64_t group_get_paused_wait_ms(const struct agent *agent);
 
 /* --- report.c: the code of a reason is NULL if there is none --- */

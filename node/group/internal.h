@@ -59,8 +59,8 @@ struct agent_group {
     struct instant told_at;
     bool has_told_of_role;
     bool was_cut; /* this sentry, before its latest stop */
-    int64_t cut_since_ms,
-        cut_until_ms; /* when it was first and last seen without its link; 0: never */
+    /* when it was first and last seen without its link; 0: never */
+    int64_t cut_since_ms, cut_until_ms;
 };
 
 static inline struct instant group_now(void)

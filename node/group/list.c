@@ -202,7 +202,8 @@ void group_list_clear(struct group_list *list)
 
 /* --- doubts --- */
 
-/* Returns the unit's TimeoutStopSec: INT64_MAX if it has no limit, or 0 if systemd does not tell. */
+/* Returns the unit's TimeoutStopSec: INT64_MAX if it has no limit, or 0 if systemd does not
+ * tell. */
 static int64_t ask_unit_timeout_ms(const struct settings *settings)
 {
     static const char script[] =

@@ -8,8 +8,8 @@
 
 struct group_list {
     struct group_terms terms; /* count 0: the node is in no group */
-    struct rpc_url
-        urls[GROUP_MEMBERS_MAX + 1];      /* in the order of the slots; GROUP_OWN: chain.node */
+    /* in the order of the slots; GROUP_OWN: chain.node */
+    struct rpc_url urls[GROUP_MEMBERS_MAX + 1];
     bool is_validator[GROUP_MEMBERS_MAX]; /* by group.validators */
 };
 

@@ -224,8 +224,8 @@ static void send_probe(struct agent_group *group, uint32_t member, enum probe_ki
     (void)rpc_http_send(group->http, &request, probe);
 }
 
-/* Returns whether this node has to know the member's peers: those of each validator, and a sentry's own
- * while a validator does not tell. */
+/* Returns whether this node has to know the member's peers: those of each validator, and a sentry's
+ * own while a validator does not tell. */
 static bool needs_peers_of(const struct group_watch *rule, uint32_t member)
 {
     if (rule->self == GROUP_NOBODY)
@@ -301,8 +301,9 @@ static void warn_of_unlisted_role(struct agent_group *group)
               group->list.urls[rule->self].shown);
 }
 
-/* Tells the trial since when this sentry is in sync without the link that it had before its turn. A link that keeps breaking does not
- * count: a validator that a sentry turns away dials again at once, and lists it among its peers for a moment each time. */
+/* Tells the trial since when this sentry is in sync without the link that it had before its turn. A
+ * link that keeps breaking does not count: a validator that a sentry turns away dials again at
+ * once, and lists it among its peers for a moment each time. */
 static void report_own_link(struct agent_group *group)
 {
     const struct group_watch *rule = &group->rule;

@@ -161,8 +161,8 @@ static void track_past_signatures(struct agent *agent, struct instant time, bool
         trial->is_proven = true;
 }
 
-/* Returns whether the validator has voted for nil in this block's commit. That shows no working version,
- * but costs nothing of the budget. It is known only of blocks that the agent follows. */
+/* Returns whether the validator has voted for nil in this block's commit. That shows no working
+ * version, but costs nothing of the budget. It is known only of blocks that the agent follows. */
 static bool has_voted_nil(const struct agent *agent, const struct view *view, struct height height)
 {
     uint32_t self = view_find(view, agent->self.validator);
@@ -227,8 +227,9 @@ static bool was_validator_jailed(const struct trial_record *record)
     return record->counts_from.ms == INSTANT_NEVER.ms;
 }
 
-/* No validator leaves jail by itself, so the record holds until the chain shows the return. An agent that restarts without blocks would
- * otherwise interrupt a migration to save a validator that has nothing to lose. */
+/* No validator leaves jail by itself, so the record holds until the chain shows the return. An
+ * agent that restarts without blocks would otherwise interrupt a migration to save a validator that
+ * has nothing to lose. */
 static bool is_validator_jailed(const struct agent *agent)
 {
     const struct chain_patience *patience = &agent_facts(agent)->patience;
@@ -270,7 +271,8 @@ bool guard_is_validator_paused(const struct agent *agent)
            agent->core.memory.entered.n == 0;
 }
 
-/* Returns whether the chain is seen to make no blocks, so that no later estimate covers this time. */
+/* Returns whether the chain is seen to make no blocks, so that no later estimate covers this
+ * time. */
 static bool is_chain_seen_still(const struct agent *agent)
 {
     const struct guard_progress *progress = &agent->guard.progress;

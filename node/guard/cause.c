@@ -32,9 +32,9 @@ static void record_cause(struct agent *agent, const struct failure_line *found)
     agent_changed(agent);
 }
 
-/* Ends a search of the node's log. If it has met a line about the remote signer, the next one begins
- * after it, so that no such line counts twice. A supervisor's restarts do not pass the start gate, so
- * the signer's socket is removed here too. */
+/* Ends a search of the node's log. If it has met a line about the remote signer, the next one
+ * begins after it, so that no such line counts twice. A supervisor's restarts do not pass the start
+ * gate, so the signer's socket is removed here too. */
 static void end_search(struct agent *agent)
 {
     struct guard_cause *cause = &agent->guard.cause;
@@ -233,7 +233,8 @@ static bool record_new_exits(struct agent *agent)
 }
 
 /* Returns whether a version on trial takes no block on a chain that can idle. Only its log tells
- * then whether it waits or has failed. The usual gap between blocks can be longer than the trial. */
+ * then whether it waits or has failed. The usual gap between blocks can be longer than the
+ * trial. */
 static bool is_idle_on_trial(const struct agent *agent)
 {
     return guard_is_on_trial(agent) && agent_may_idle(agent) &&

@@ -26,8 +26,8 @@ bool guard_lacks_latest_block(const struct agent *agent);
 bool guard_is_behind_resting_chain(const struct agent *agent);
 /* Returns whether the node has logged a consensus failure, and others have got beyond it. */
 bool guard_has_failed_alone(const struct agent *agent);
-/* Returns whether the node keeps exiting, has logged a failure, lacks its signer or lacks the latest
- * block. Signatures from before that can still be the latest ones. */
+/* Returns whether the node keeps exiting, has logged a failure, lacks its signer or lacks the
+ * latest block. Signatures from before that can still be the latest ones. */
 bool guard_shows_failure(const struct agent *agent);
 
 /* --- new_chain.c --- */

@@ -1,5 +1,6 @@
 /* Compares the block that the node has executed with the chain's latest one (evidence.h). A lag of
- * one block is usual while blocks come. On a chain that rests, it is all that shows a stuck node. */
+ * one block is usual while blocks come. On a chain that rests, it is all that shows a stuck
+ * node. */
 #include <string.h>
 
 #include "node/guard/evidence.h"

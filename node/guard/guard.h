@@ -43,7 +43,8 @@ uint64_t guard_chain_height(const struct agent *agent);
 bool guard_is_left_behind(const struct agent *agent);
 
 /* Returns whether the chain continues, and the node's answers have shown the same height for longer
- * than a slow round takes. The wait for an answer does not count, since the node can sign in that time. */
+ * than a slow round takes. The wait for an answer does not count, since the node can sign in that
+ * time. */
 bool guard_is_node_stuck(const struct agent *agent);
 
 /* Returns whether the node is more than a few blocks behind the chain, even if its height rises. */
@@ -81,9 +82,9 @@ void guard_forget_failure_cause(struct agent *agent);
 /* Returns whether the node has exited again and again without a new block. */
 bool guard_is_crashing(const struct agent *agent);
 
-/* Finds out whether a version on trial has exited, or failed to start, for want of its remote signer.
- * Returns false while the node's log is still being read: call it again then. The answer is in
- * cause.signer.has_caused_exit. */
+/* Finds out whether a version on trial has exited, or failed to start, for want of its remote
+ * signer. Returns false while the node's log is still being read: call it again then. The answer is
+ * in cause.signer.has_caused_exit. */
 bool guard_explain_exit(struct agent *agent);
 
 /* --- remote_signer.c --- */
@@ -92,12 +93,13 @@ bool guard_explain_exit(struct agent *agent);
 bool guard_might_sign_remotely(const struct agent *agent);
 /* Notes what a line of the node's log says about its remote signer. */
 void guard_take_signer_news(struct agent *agent, const char *line);
-/* Returns whether the node has lately logged that it lacks its remote signer, and has taken no block since. */
+/* Returns whether the node has lately logged that it lacks its remote signer, and has taken no
+ * block since. */
 bool guard_is_signer_away(const struct agent *agent);
 /* Decides whether the signer has caused the latest exit, once the log has been read up to that. */
 void guard_judge_exit(struct agent *agent);
-/* Removes the Unix socket of priv_validator_laddr if no process listens on it. A node leaves it behind
- * at each exit, and does not start while it is there. */
+/* Removes the Unix socket of priv_validator_laddr if no process listens on it. A node leaves it
+ * behind at each exit, and does not start while it is there. */
 void guard_remove_stale_socket(struct agent *agent);
 
 /* --- signing_copy.c --- */
@@ -107,8 +109,8 @@ void guard_load_signing_copy(struct agent *agent);
 /* Writes the copy to its file. If that fails, it removes the old file if that would mislead: the
  * copy was dropped, or is marked as read after the node's last exit ("final") and no longer is. */
 void guard_save_signing_copy(struct agent *agent);
-/* Sets the copy aside, and takes up that of this key and chain, if there is one. The node's file has
- * `file_height`, and counts as the previous owner's until it rises. */
+/* Sets the copy aside, and takes up that of this key and chain, if there is one. The node's file
+ * has `file_height`, and counts as the previous owner's until it rises. */
 void guard_exchange_signing_copy(struct agent *agent, const struct signing_owner *owner,
                                  uint64_t file_height);
 /* Discards the copy, and leaves the node's file as it is. The key's signatures up to now no longer
@@ -125,7 +127,8 @@ void guard_forget_restoration(struct guard_signing *signing);
 void guard_close_signing(struct agent *agent);
 
 /* Reads the node's signing state if that is due, or if `at_once`, and saves the highest one as the
- * agent's copy. It discards the copy if signed blocks or the genesis prove that the network has restarted. */
+ * agent's copy. It discards the copy if signed blocks or the genesis prove that the network has
+ * restarted. */
 void guard_poll_signing_state(struct agent *agent, bool at_once);
 /* Compares the node's signing state with the agent's copy now, and returns the facts that
  * start_decide() needs. */
@@ -151,7 +154,8 @@ void guard_note_start(void *agent);
 
 MUST_CHECK bool guard_open_key(struct agent *agent, struct fault *fault);
 void guard_close_key(struct agent *agent);
-/* Reads the node and asks the sources for the key's signatures, unless the node shows the chain's latest blocks. */
+/* Reads the node and asks the sources for the key's signatures, unless the node shows the chain's
+ * latest blocks. */
 void guard_poll_key(struct agent *agent);
 /* Judges the key's signature in a commit that the feed has read. */
 void guard_take_commit(struct agent *agent, const struct feed_commit *shown);
@@ -161,7 +165,8 @@ void guard_take_commit(struct agent *agent, const struct feed_commit *shown);
 bool guard_signs_elsewhere(const struct agent *agent);
 /* Returns whether that is so, or might be, so that the node does not start before `unpause`. */
 bool guard_awaits_key_release(const struct agent *agent);
-/* Returns whether the node can keep running, but could not be started again before `unpause`. A restart has to wait then. */
+/* Returns whether the node can keep running, but could not be started again before `unpause`. A
+ * restart has to wait then. */
 bool guard_bars_restart(const struct agent *agent);
 /* Returns whether the running node signs nothing by its signing state, while its key does. A spare
  * might sign, and a restart that cures the node would add a second signer. `unpause` ends that. */
@@ -192,8 +197,8 @@ void guard_restore_key_mark(struct agent *agent);
 
 /* --- maintenance.c --- */
 
-/* Continues the maintenance and the hold of owner.json if the journal that was just opened is damaged
- * or new after a fork: it changes agent->found, and writes that journal. */
+/* Continues the maintenance and the hold of owner.json if the journal that was just opened is
+ * damaged or new after a fork: it changes agent->found, and writes that journal. */
 void guard_recover_maintenance(struct agent *agent);
 
 /* --- start.c: the agent's part of each start, for struct runtime_config --- */
@@ -219,11 +224,12 @@ uint64_t guard_count_early_blocks(const struct agent *agent, int64_t *ms);
 
 /* --- version_name.c --- */
 
-/* Returns what the binary of this version prints for `version`: NULL while it is being asked, and ""
- * if it cannot be. It is asked once, until the answer is forgotten. */
+/* Returns what the binary of this version prints for `version`: NULL while it is being asked, and
+ * "" if it cannot be. It is asked once, until the answer is forgotten. */
 const char *guard_ask_version_name(struct agent *agent, const char *version);
 void guard_forget_version_name(struct agent *agent);
-/* These two do the same for the binary that is installed, through the driver's setting `program`. */
+/* These two do the same for the binary that is installed, through the driver's setting
+ * `program`. */
 const char *guard_ask_installed_name(struct agent *agent);
 void guard_forget_installed_name(struct agent *agent);
 
@@ -234,13 +240,15 @@ void guard_note_running_binary(struct agent *agent, bool at_once);
 /* Returns a sentence if the node still runs that executable, although `version` is a different one
  * and was installed since. Returns NULL if it does not, or if that cannot be seen. */
 const char *guard_find_ignored_install(struct agent *agent, const char *version);
-/* Returns whether a new image would leave the node's binary as it is, at a time when no trial would notice that. */
+/* Returns whether a new image would leave the node's binary as it is, at a time when no trial would
+ * notice that. */
 bool guard_cannot_judge_image(const struct agent *agent);
 
 /* --- trial_file.c --- */
 
 #define GUARD_CANNOT_NOTE_UPGRADE                                                                  \
-    "the upgrade's progress cannot be noted, as owner.json cannot be written: make room in agent.dir"
+    "the upgrade's progress cannot be noted, as owner.json cannot be written: "                    \
+    "make room in agent.dir"
 
 /* Loads the record of the version's trial from owner.json. */
 void guard_load_trial(struct agent *agent);
@@ -249,7 +257,8 @@ void guard_save_trial(struct agent *agent);
 /* Checks, for a dry run, that a full disk would not keep an upgrade's event from being saved. */
 MUST_CHECK bool guard_check_room_for_upgrade(const struct agent *agent, struct fault *fault);
 
-/* Records whether the operator has moved on from the last failed turn, by `cancel` or a maintenance. */
+/* Records whether the operator has moved on from the last failed turn, by `cancel` or a
+ * maintenance. */
 void guard_set_failure_past(struct agent *agent, bool is_past);
 /* Returns whether the last turn has failed, and the operator has not moved on since. */
 static inline bool guard_has_open_failure(const struct agent *agent)
@@ -258,8 +267,8 @@ static inline bool guard_has_open_failure(const struct agent *agent)
     return (agent->core.memory.failed || record->is_unrestored) && !record->is_failure_past;
 }
 
-/* Allocates a file in agent.dir until the trial ends, which can be removed to let the journal record a
- * rollback on a full disk. */
+/* Allocates a file in agent.dir until the trial ends, which can be removed to let the journal
+ * record a rollback on a full disk. */
 void guard_reserve_disk_space(const struct agent *agent);
 /* Frees the disk space that was reserved for the journal during a trial. Returns false if there is
  * none. */
@@ -301,17 +310,20 @@ struct life_sight guard_gather_life_sight(const struct agent *agent);
 
 /* Passes an event to the life of the version, keeps the budget in line, and saves the record. */
 void guard_take_event(struct agent *agent, const struct life_sight *sight, enum life_event event);
-/* Does the same for an event of an upgrade. With a `fault`, nothing changes unless the record can be saved. */
+/* Does the same for an event of an upgrade. With a `fault`, nothing changes unless the record can
+ * be saved. */
 bool guard_note_upgrade(struct agent *agent, enum life_event event,
                         const struct life_upgrade *upgrade, struct fault *fault);
 
-/* Returns the fingerprint that this version of cosmovisor's folders would be seen with, or 0 if the driver keeps none. */
+/* Returns the fingerprint that this version of cosmovisor's folders would be seen with, or 0 if the
+ * driver keeps none. */
 uint64_t guard_fingerprint_folder(const struct agent *agent, const char *version);
-/* Notes with which version the node was last started, if no change is in progress. A different one is a person's. */
+/* Notes with which version the node was last started, if no change is in progress. A different one
+ * is a person's. */
 void guard_look_at_version(struct agent *agent);
 
-/* Gives the runtime the previous version and the backup that a queued `stagger rollback --restore` needs. If that fails, it says
- * so, and the rollback keeps the present data. */
+/* Gives the runtime the previous version and the backup that a queued `stagger rollback --restore`
+ * needs. If that fails, it says so, and the rollback keeps the present data. */
 void guard_recall_way_back(struct agent *agent);
 /* Reads what a backup has recorded of the node. Returns false if there is no such backup. */
 bool guard_read_backup(const struct agent *agent, const char *name, struct backup_node *node);
@@ -321,7 +333,8 @@ bool guard_is_plain_restart(const struct agent *agent);
 bool guard_is_way_back_queued(const struct agent *agent);
 /* Returns whether a patch is on trial, and its node does not answer. */
 bool guard_is_patch_unreachable(const struct agent *agent);
-/* Returns whether a version is on trial that has not worked yet, in place of one that the agent can name. */
+/* Returns whether a version is on trial that has not worked yet, in place of one that the agent can
+ * name. */
 bool guard_is_new_version_silent(const struct agent *agent);
 /* Returns whether this version was given up on this node, and has not passed a trial since. */
 bool guard_has_version_failed(const struct agent *agent, const char *version);
@@ -336,9 +349,9 @@ bool guard_has_reached_upgrade(const struct agent *agent);
  * trial. */
 void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok);
 
-/* Creates the trial's record, without a limit of missed blocks, if it is missing and the journal's `memory`
- * shows a trial or a rollback in progress. Earlier releases of stagger recorded those only in the
- * journal. */
+/* Creates the trial's record, without a limit of missed blocks, if it is missing and the journal's
+ * `memory` shows a trial or a rollback in progress. Earlier releases of stagger recorded those only
+ * in the journal. */
 void guard_adopt_trial(struct agent *agent, const struct coord_memory *memory);
 
 /* Keeps the trial's record in line with the turn and the next upgrade's height, ends a trial that
@@ -353,7 +366,8 @@ void guard_take_header(struct agent *agent, struct height height, uint64_t app_v
  * version is on trial. */
 void guard_judge_trial(struct agent *agent, struct coord_node *node);
 
-/* Returns the block whose signature will prove the upgrade's version that has just been installed. */
+/* Returns the block whose signature will prove the upgrade's version that has just been
+ * installed. */
 uint64_t guard_find_proof_height(const struct agent *agent);
 /* Judges that version, and keeps the verdict. Only a node that `runs` can fail. */
 enum verdict guard_judge_upgrade(struct agent *agent, bool runs);

@@ -1,7 +1,9 @@
-/* Watches whether the node's key signs on a different host: feeds coord/key_history.h, and keeps its verdict.
+/* Watches whether the node's key signs on a different host: feeds coord/key_history.h, and keeps
+ * its verdict.
  *
- * Every commit that the agent reads is judged. While the node shows the chain's latest blocks, the feed's are all there are. Otherwise the
- * node is read each second, and every source is asked (key_scan.h). That is also done while old blocks are searched for the previous agent's note. */
+ * Every commit that the agent reads is judged. While the node shows the chain's latest blocks, the
+ * feed's are all there are. Otherwise the node is read each second, and every source is asked
+ * (key_scan.h). That is also done while old blocks are searched for the previous agent's note. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,16 +19,17 @@
 
 #define READ_MS 1000
 #define READ_IDLE_CHAIN_MS 5000
-#define HASTE_MS                                                                                   \
-    100 /* from its last block to its first vote, a node that catches up takes about a second */
+/* from its last block to its first vote, a node that catches up takes about a second */
+#define HASTE_MS 100
 #define HASTE_NEAR_MS 3600000 /* a node that is further behind is read without haste */
 #define ANSWER_MS 2000        /* after so long, the node counts as silent in this reading */
 #define IDENTIFY_MS 10000
 
 /* --- the key --- */
 
-/* Finds which key the node has, and for which chain. If the home does not tell, it is taken to be the validator's, unless the agent runs
- * the node there: such a node would create a new one. Returns false if there is none, or a remote signer has it. */
+/* Finds which key the node has, and for which chain. If the home does not tell, it is taken to be
+ * the validator's, unless the agent runs the node there: such a node would create a new one.
+ * Returns false if there is none, or a remote signer has it. */
 static bool find_target(const struct agent *agent, const struct signing_owner *owner,
                         struct key_target *target)
 {
@@ -172,8 +175,9 @@ static bool has_signature_before_process(struct key_history history, int pid)
 }
 
 /* Returns whether the driver's node runs in a different home, whose signing state has come as far
- * as this signature (invariant `own-is-own`). Any other process could be a second signer. That state
- * also covers what a spare has signed during the move, so it explains nothing from before the start. */
+ * as this signature (invariant `own-is-own`). Any other process could be a second signer. That
+ * state also covers what a spare has signed during the move, so it explains nothing from before the
+ * start. */
 static bool is_signed_in_moved_home(const struct agent *agent, struct key_signature signature)
 {
     const char *home = place_home(agent->settings);
@@ -190,7 +194,8 @@ static bool is_signed_in_moved_home(const struct agent *agent, struct key_signat
     return is_own;
 }
 
-/* Keeps the history's verdict. Before the first one the home is read again: the signature might be of its previous key or genesis. */
+/* Keeps the history's verdict. Before the first one the home is read again: the signature might be
+ * of its previous key or genesis. */
 static void judge_history(struct agent *agent)
 {
     struct guard_key *key = &agent->guard.key;
@@ -222,8 +227,8 @@ void key_bar_starts(struct agent *agent)
     agent->log.urgent++;
 }
 
-/* Bars the next start if the node that the agent runs has left its signing state, which it used before. Either it has a different home
- * now, or a different host makes its signatures. */
+/* Bars the next start if the node that the agent runs has left its signing state, which it used
+ * before. Either it has a different home now, or a different host makes its signatures. */
 static void judge_unused_file(struct agent *agent)
 {
     struct guard_key *key = &agent->guard.key;
@@ -254,8 +259,8 @@ void key_end_reading(struct agent *agent, const struct key_reading *reading)
         alert_owner(agent);
 }
 
-/* Sentries from one image can share a key that signs nothing. A node that votes keeps running: it is the newcomer's agent that stops its
- * node. */
+/* Sentries from one image can share a key that signs nothing. A node that votes keeps running: it
+ * is the newcomer's agent that stops its node. */
 static bool judge_twin(void *owner, const struct key_twin *twin)
 {
     struct agent *agent = owner;
@@ -341,7 +346,8 @@ static void ask_gate_again(void *owner)
         runtime_ask_gate_again(agent->runtime);
 }
 
-/* Ends the reading in progress with the node's answer, which can be NULL, and goes on to the sources. */
+/* Ends the reading in progress with the node's answer, which can be NULL, and goes on to the
+ * sources. */
 static void on_node_answered(void *owner, const struct rpc_answer *answer)
 {
     struct agent *agent = owner;
@@ -400,8 +406,8 @@ static void on_vote_found(void *owner)
     wake_set(((struct agent *)owner)->guard.key.wake, 0);
 }
 
-/* Returns whether a node with this latest block might be about to reach the chain, and to vote there. One that is hours behind is not, and
- * the feed's commits are enough until it comes near. */
+/* Returns whether a node with this latest block might be about to reach the chain, and to vote
+ * there. One that is hours behind is not, and the feed's commits are enough until it comes near. */
 static bool is_near_but_behind(const struct agent *agent, struct instant time)
 {
     return !source_is_block_recent(time, agent_now(), agent_pace_ms(agent)) &&
@@ -426,7 +432,8 @@ void guard_take_commit(struct agent *agent, const struct feed_commit *shown)
     key->current_ms = reading.at_ms;
     key->hastes_until_ms = 0;
     key->has_seen_node_run = true;
-    /* The file was read after that answer. If the node has gone on since, it would seem that someone else has raised the file (H1). */
+    /* The file was read after that answer. If the node has gone on since, it would seem that
+     * someone else has raised the file (H1). */
     if (reading.file.height > reading.height + 1) {
         wake_set(key->wake, 0);
         return;

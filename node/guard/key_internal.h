@@ -13,9 +13,11 @@
 
 /* --- key.c --- */
 
-/* Reads the node's key, chain and genesis again. If key or chain have changed, the history begins again, and it returns true. */
+/* Reads the node's key, chain and genesis again. If key or chain have changed, the history begins
+ * again, and it returns true. */
 bool key_identify(struct agent *agent);
-/* Returns whether the node has shown the chain's latest block a moment ago. No source can know more then. */
+/* Returns whether the node has shown the chain's latest block a moment ago. No source can know more
+ * then. */
 bool key_is_node_current(const struct agent *agent);
 /* Begins the rounds with the sources that are due. */
 void key_ask_sources(struct agent *agent);
@@ -27,14 +29,17 @@ void key_end_reading(struct agent *agent, const struct key_reading *reading);
 /* --- key_reading.c --- */
 
 void key_locate_state_file(struct agent *agent);
-/* Returns a reading with the time and the signing state. What it says of the node is left to the caller. */
+/* Returns a reading with the time and the signing state. What it says of the node is left to the
+ * caller. */
 struct key_reading key_begin_reading(const struct agent *agent);
 /* Returns what a node is if it does not answer. */
 enum key_node key_judge_unheard_node(const struct agent *agent);
-/* Returns whether what answers at chain.node cannot be the node of this home, because the agent runs that itself, it is down, and
- * the signing state has not risen. So it is on a host that was copied, with an address that still leads to the original. */
+/* Returns whether what answers at chain.node cannot be the node of this home, because the agent
+ * runs that itself, it is down, and the signing state has not risen. So it is on a host that was
+ * copied, with an address that still leads to the original. */
 bool key_is_answer_foreign(const struct agent *agent);
-/* Adds the node's answer to `status`, which can be NULL. Without one, the node is down only if it was when the reading began. */
+/* Adds the node's answer to `status`, which can be NULL. Without one, the node is down only if it
+ * was when the reading began. */
 void key_complete_reading(const struct agent *agent, struct key_reading *reading,
                           const struct rpc_answer *answer);
 
@@ -48,7 +53,8 @@ void key_save_record(struct agent *agent);
 
 /* Call it once, when the key is identified and nothing has been read yet. */
 void key_load_note(struct agent *agent);
-/* Writes or removes key-note.json if that is due. On an idle chain the state stands still all the time, so only the last chance writes it. */
+/* Writes or removes key-note.json if that is due. On an idle chain the state stands still all the
+ * time, so only the last chance writes it. */
 void key_keep_note(struct agent *agent, bool is_last_chance);
 
 #endif

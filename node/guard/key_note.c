@@ -1,11 +1,12 @@
-/* Keeps the history's longest note for the next agent, in key-note.json. Otherwise an outage that heals while no agent runs would hide
- * the spare's signatures.
+/* Keeps the history's longest note for the next agent, in key-note.json. Otherwise an outage that
+ * heals while no agent runs would hide the spare's signatures.
  *
  *     {"version":1,"key":"<40 hex digits>","chain_id":"a-1","boot":"<boot id>","height":812,"round":0,"step":3,
  *      "since_ms":...,"until_ms":...,"clock_offset_ms":...}
  *
- * The file exists only while the signing state stands still, and for a minute after that. Its times are those of the steady clock, so
- * they hold for one boot. A node that is down leaves no note, since a failback could raise its state while no agent sees that. */
+ * The file exists only while the signing state stands still, and for a minute after that. Its times
+ * are those of the steady clock, so they hold for one boot. A node that is down leaves no note,
+ * since a failback could raise its state while no agent sees that. */
 #include <string.h>
 
 #include "node/base/file.h"

@@ -1,4 +1,5 @@
-/* Reads the node's signing state and asks for its height, for the history of coord/key_history.h. */
+/* Reads the node's signing state and asks for its height, for the history of
+ * coord/key_history.h. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -20,8 +21,8 @@ void key_locate_state_file(struct agent *agent)
     key->state_path = home ? strdup(path) : NULL;
 }
 
-/* Returns whether only the operator's health check says that the node is down. That can fail while the node signs, and without the
- * signing state nothing would show that. */
+/* Returns whether only the operator's health check says that the node is down. That can fail while
+ * the node signs, and without the signing state nothing would show that. */
 static bool is_exit_unproven(const struct agent *agent)
 {
     const struct key_history *history = &agent->guard.key.history;
@@ -30,8 +31,8 @@ static bool is_exit_unproven(const struct agent *agent)
            (!history->latest.has_file || history->is_file_unused);
 }
 
-/* Returns whether the node is down, even if it only waits for its supervisor to start it again. In a maintenance it is, unless something
- * shows that it runs: not every driver can tell. */
+/* Returns whether the node is down, even if it only waits for its supervisor to start it again. In
+ * a maintenance it is, unless something shows that it runs: not every driver can tell. */
 static bool is_node_down(const struct agent *agent)
 {
     if (agent->runtime && runtime_has_exited(agent->runtime) && !guard_is_node_seen_running(agent))
@@ -41,8 +42,8 @@ static bool is_node_down(const struct agent *agent)
                : guard_is_node_down(agent);
 }
 
-/* Takes a blank file of which the agent has no copy for a reset. The signatures of the last minutes still count, since this host might be
- * a new one next to the validator's. */
+/* Takes a blank file of which the agent has no copy for a reset. The signatures of the last minutes
+ * still count, since this host might be a new one next to the validator's. */
 static void note_reset(struct key_reading *reading, const struct stat *about)
 {
     int64_t reset_ms = (int64_t)about->st_ctime * 1000;
@@ -65,7 +66,8 @@ static void read_state_file(const struct agent *agent, struct key_reading *readi
     signing_state_clear(&file);
     reading->is_file_exact =
         !has_times || about.st_mtime >= (reading->at.ms - reading->at_ms) / 1000;
-    /* The home of a container or a command need not have the file, and an upgrade with a halt hides it. */
+    /* The home of a container or a command need not have the file, and an upgrade with a halt hides
+     * it. */
     reading->has_file =
         is_read && (is_there || agent->guard.signing.copy.content ||
                     (runtime_driver(agent->settings)->is_parent && !agent->instance.suspended));

@@ -1,10 +1,12 @@
-/* Stores in key.json what the agent has seen of its key signing elsewhere, so that it lasts until the operator acts.
+/* Stores in key.json what the agent has seen of its key signing elsewhere, so that it lasts until
+ * the operator acts.
  *
  *     {"version":1,"settled_ms":0,"state_unused":false,"in_doubt":false,"unused_accepted":false,
  *      "elsewhere":{"key":"<40 hex digits>","height":812,"time_ms":...,"member":"","marked":true}}
  *
- * While it has evidence, the empty file `signs-elsewhere` lies next to it. Release 0.2.0 had only that file, and scripts remove it to
- * release the key. Release 0.3.0 did not write it, so its absence means that only after "marked". */
+ * While it has evidence, the empty file `signs-elsewhere` lies next to it. Release 0.2.0 had only
+ * that file, and scripts remove it to release the key. Release 0.3.0 did not write it, so its
+ * absence means that only after "marked". */
 #include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/guard/key_internal.h"
@@ -21,7 +23,8 @@ static bool has_mark(const struct agent *agent)
            !is_missing;
 }
 
-/* The mark is written and removed first. A kill in between then leaves the node held, or releases it as the operator has asked. */
+/* The mark is written and removed first. A kill in between then leaves the node held, or releases
+ * it as the operator has asked. */
 void key_save_record(struct agent *agent)
 {
     struct guard_key *key = &agent->guard.key;
@@ -44,7 +47,8 @@ void key_save_record(struct agent *agent)
     key->is_unsaved = !json_save(agent_dir(agent), NAME, object, NULL);
 }
 
-/* A record that cannot be read might have held evidence, and then the mark is there. Without either, the blocks are searched again. */
+/* A record that cannot be read might have held evidence, and then the mark is there. Without
+ * either, the blocks are searched again. */
 void key_load_record(struct agent *agent)
 {
     struct guard_key *key = &agent->guard.key;

@@ -30,7 +30,8 @@ struct source_memory {
     uint64_t searched_to;        /* that latest one, when a round last ended */
     uint64_t signed_at;          /* the latest commit with the key's address */
     int64_t signed_ms;           /* when it last rose in a recent block */
-    /* It was one of the last two when a round last ended. In a round, the head is known before the commits below it. */
+    /* It was one of the last two when a round last ended. In a round, the head is known before the
+     * commits below it. */
     bool was_signing;
 };
 
@@ -74,7 +75,8 @@ static void ask_member_status(struct source *source);
 
 /* --- calls --- */
 
-/* Returns the source's client, or NULL if its URL is not valid. The operator's own nodes each get one that uses no proxy. */
+/* Returns the source's client, or NULL if its URL is not valid. The operator's own nodes each get
+ * one that uses no proxy. */
 static struct rpc *connect_source(struct source *source)
 {
     const struct key_scan *scan = source->scan;
@@ -216,8 +218,8 @@ void key_scan_take_commit(struct key_scan *scan, const struct feed_commit *shown
               (struct key_vote){.is_final = true, .is_proven = shown->is_own});
 }
 
-/* Counts the commit that was searched, and asks for the next one or ends the round. The latest commit is still incomplete: it can show a
- * signature, but not that there is none. */
+/* Counts the commit that was searched, and asks for the next one or ends the round. The latest
+ * commit is still incomplete: it can show a signature, but not that there is none. */
 static void continue_with_next_commit(struct source *source)
 {
     struct source_memory *seen = &source->seen;
@@ -383,7 +385,8 @@ static void ask_commit(struct source *source, uint64_t height)
 
 /* --- members with the same key --- */
 
-/* Passes a member with the key to the owner. If it does not count, it can be the own node, whose blocks are no outside view. */
+/* Passes a member with the key to the owner. If it does not count, it can be the own node, whose
+ * blocks are no outside view. */
 static void report_twin(struct source *source, bool does_own_answer)
 {
     const struct key_scan_config *config = &source->scan->config;
@@ -396,7 +399,8 @@ static void report_twin(struct source *source, bool does_own_answer)
         end_round(source, false);
 }
 
-/* Tells a member with the key from the own node. If that does not answer, it might just have exited, so the member is asked again. */
+/* Tells a member with the key from the own node. If that does not answer, it might just have
+ * exited, so the member is asked again. */
 static void on_own_status_after_member(void *owner, const struct rpc_answer *answer)
 {
     struct source *source = owner;
@@ -469,8 +473,8 @@ void key_scan_ask(struct key_scan *scan, const struct key_scan_wish *wish)
 {
     struct source *own = scan->sources;
     struct instant own_time = wish->own_height > 0 ? wish->own_time : scan->wish.own_time;
-    /* A vote in the own node's commit makes the owner read its status, and ask again. A node whose status and commits keep differing
-     * would be asked without a pause. */
+    /* A vote in the own node's commit makes the owner read its status, and ask again. A node whose
+     * status and commits keep differing would be asked without a pause. */
     int64_t own_interval_ms = wish->own_height == scan->wish.own_height ? SAME_HEIGHT_MS : 0;
     scan->wish = *wish;
     scan->wish.own_time = own_time;
@@ -493,8 +497,8 @@ void key_scan_retry_sources(struct key_scan *scan)
     }
 }
 
-/* Returns whether the chain of a witness has had a new block lately. A block's time is that of the previous block's votes, and serves until
- * the source was seen to rise. */
+/* Returns whether the chain of a witness has had a new block lately. A block's time is that of the
+ * previous block's votes, and serves until the source was seen to rise. */
 static bool shows_new_blocks(const struct source *source)
 {
     const struct source_memory *seen = &source->seen;
@@ -512,7 +516,8 @@ static uint32_t count_quiet_blocks(const struct source_memory *seen, uint64_t fo
     return quiet < KEY_QUIET_BLOCKS ? (uint32_t)quiet : KEY_QUIET_BLOCKS;
 }
 
-/* Adds what a witness has shown. The one that has read most counts the quiet blocks, so that a slow one holds nothing up. */
+/* Adds what a witness has shown. The one that has read most counts the quiet blocks, so that a slow
+ * one holds nothing up. */
 static void add_witness(const struct source *source, uint64_t foreign_at, struct key_sight *sight)
 {
     const struct source_memory *seen = &source->seen;

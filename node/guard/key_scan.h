@@ -1,8 +1,9 @@
-/* Finds the signatures of one key in commits, and adds them to its history (coord/key_history.h). It takes the feed's commits, and can read
- * the latest ones by itself. For that it needs neither the feed nor the journal, so it works before a node's first start.
+/* Finds the signatures of one key in commits, and adds them to its history (coord/key_history.h).
+ * It takes the feed's commits, and can read the latest ones by itself. For that it needs neither
+ * the feed nor the journal, so it works before a node's first start.
  *
- * A source is the agent's own node, a node of chain.others, or a member of the group. Each is asked by itself, so that none can hide what
- * another one shows. One round with a source:
+ * A source is the agent's own node, a node of chain.others, or a member of the group. Each is asked
+ * by itself, so that none can hide what another one shows. One round with a source:
  *
  *     status (members) --> latest commit --> the commits before it that are new, ten at most
  *         |                      |
@@ -63,7 +64,8 @@ struct key_scan_wish {
 };
 
 struct key_scan *key_scan_create(const struct key_scan_config *config);
-/* Drops the calls in progress. Do not call it from the loop, and call it before config.rpc is destroyed. */
+/* Drops the calls in progress. Do not call it from the loop, and call it before config.rpc is
+ * destroyed. */
 void key_scan_destroy(struct key_scan **scan);
 
 /* Forgets all that was seen, and searches for this target from now on. */
@@ -78,7 +80,8 @@ void key_scan_retry_sources(struct key_scan *scan);
 /* Takes a commit that the feed has read. */
 void key_scan_take_commit(struct key_scan *scan, const struct feed_commit *shown);
 
-/* Returns what the witnesses among the sources other than the own node have shown. Quiet blocks count from `foreign_at`. */
+/* Returns what the witnesses among the sources other than the own node have shown. Quiet blocks
+ * count from `foreign_at`. */
 struct key_sight key_scan_summarize(const struct key_scan *scan, uint64_t foreign_at);
 
 #endif

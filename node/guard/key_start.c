@@ -1,4 +1,5 @@
-/* Adds to each start what is known of the key, and makes it wait for the nodes that could know more (coord/key.h). */
+/* Adds to each start what is known of the key, and makes it wait for the nodes that could know more
+ * (coord/key.h). */
 #include "node/guard/key_internal.h"
 #include "node/guard/key_scan.h"
 
@@ -6,8 +7,9 @@
 #define SAME_START_MS 30000
 #define AFTER_START_MS 120000 /* for so long the node is read in haste, unless it answers */
 
-/* Returns for how long the agent has been unable to tell whose the key's latest signatures are, or -1 if it can tell. In an upgrade the
- * other nodes are down too, and nothing is gained by waiting for them. */
+/* Returns for how long the agent has been unable to tell whose the key's latest signatures are, or
+ * -1 if it can tell. In an upgrade the other nodes are down too, and nothing is gained by waiting
+ * for them. */
 static int64_t measure_doubt_ms(const struct agent *agent, const struct key_sight *sight)
 {
     const struct guard_key *key = &agent->guard.key;
@@ -21,7 +23,8 @@ static int64_t measure_doubt_ms(const struct agent *agent, const struct key_sigh
                                           : key_measure_doubt_ms(sight, key->gate_since_ms, now_ms);
 }
 
-/* Asks the sources, and returns whether the start has to wait for them. Bars it if the key keeps signing in that time. */
+/* Asks the sources, and returns whether the start has to wait for them. Bars it if the key keeps
+ * signing in that time. */
 static bool await_evidence(struct agent *agent)
 {
     struct guard_key *key = &agent->guard.key;

@@ -1,5 +1,5 @@
-/* Gathers what the life of a version (coord/life.h) is decided by. For each of its events it keeps the budget and the list of failed
- * versions in line, and saves the record. */
+/* Gathers what the life of a version (coord/life.h) is decided by. For each of its events it keeps
+ * the budget and the list of failed versions in line, and saves the record. */
 #include <string.h>
 
 #include "node/backup/facts.h"
@@ -73,8 +73,8 @@ uint64_t guard_fingerprint_folder(const struct agent *agent, const char *version
     return content ? content + text_hash(version) : 0;
 }
 
-/* Returns a fingerprint of what the node was last started with, or 0: the image's id, the binary in cosmovisor's folders, or else
- * that of the process that holds the databases. */
+/* Returns a fingerprint of what the node was last started with, or 0: the image's id, the binary in
+ * cosmovisor's folders, or else that of the process that holds the databases. */
 static uint64_t fingerprint_started_version(const struct agent *agent)
 {
     const struct runtime_driver *driver = runtime_traits(agent->runtime);
@@ -190,7 +190,8 @@ bool guard_has_version_failed(const struct agent *agent, const char *version)
     return false;
 }
 
-/* Puts the version first in the list of failed versions if it `has_failed`, or else removes it from there. */
+/* Puts the version first in the list of failed versions if it `has_failed`, or else removes it from
+ * there. */
 static void update_failed_versions(struct trial_record *record, const char *version,
                                    bool has_failed)
 {
@@ -217,8 +218,8 @@ static uint64_t find_halt_height(const struct agent *agent)
     return has_halted ? guard_chain_height(agent) : 0;
 }
 
-/* Records the limit of missed blocks and the halt-height of the change for which the node is stopped.
- * A trial that continues keeps its count. */
+/* Records the limit of missed blocks and the halt-height of the change for which the node is
+ * stopped. A trial that continues keeps its count. */
 static void account_for_change(struct agent *agent, enum life_event event)
 {
     struct trial_record *record = &agent->guard.trial.record;

@@ -1,5 +1,6 @@
-/* Carries a maintenance and a hold into a new journal. Without that, a damaged journal or a fork to a new chain id would end them, and start a
- * node whose disk is being worked on, or whose key is at work elsewhere. */
+/* Carries a maintenance and a hold into a new journal. Without that, a damaged journal or a fork to
+ * a new chain id would end them, and start a node whose disk is being worked on, or whose key is at
+ * work elsewhere. */
 #include "node/guard/guard.h"
 
 void guard_recover_maintenance(struct agent *agent)

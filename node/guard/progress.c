@@ -94,8 +94,8 @@ static void on_endpoints_compared(void *owner)
 }
 
 /* Returns whether a follower takes blocks that are long past, although it does not say that it is
- * catching up. A validator would miss blocks then; here only others can tell whether it is behind or
- * the host's clock is wrong. */
+ * catching up. A validator would miss blocks then; here only others can tell whether it is behind
+ * or the host's clock is wrong. */
 static bool takes_old_blocks(const struct agent *agent)
 {
     if (!agent_is_follower(agent) || !agent_is_ready(agent) || agent->guard.progress.catches_up)

@@ -78,7 +78,8 @@ void guard_judge_exit(struct agent *agent)
 /* --- the socket --- */
 
 /* Returns whether the path is a socket on which no process listens. It asks with a datagram socket,
- * which a listening node refuses as of the wrong type. The node would take a stream for its signer. */
+ * which a listening node refuses as of the wrong type. The node would take a stream for its
+ * signer. */
 static bool is_stale_socket(const char *path)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -92,7 +93,8 @@ static bool is_stale_socket(const char *path)
            errno == ECONNREFUSED;
 }
 
-/* Removes a stale socket as the owner of the home, who can choose its path. Returns whether it did. */
+/* Removes a stale socket as the owner of the home, who can choose its path. Returns whether it
+ * did. */
 static bool remove_if_stale(const char *home, const char *path)
 {
     RIGHTS_FOR(home);

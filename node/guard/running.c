@@ -27,8 +27,9 @@ static int find_lock_holder(const struct agent *agent)
     return home ? node_progress_find_lock_holder(home) : 0;
 }
 
-/* Returns what `fingerprint_file` makes of the running executables, or 0. Some binaries start an older
- * one that they contain, so the driver's process counts together with the one that has the databases. */
+/* Returns what `fingerprint_file` makes of the running executables, or 0. Some binaries start an
+ * older one that they contain, so the driver's process counts together with the one that has the
+ * databases. */
 static uint64_t fingerprint_processes(const struct agent *agent,
                                       uint64_t (*fingerprint_file)(const char *path))
 {
@@ -47,7 +48,8 @@ static uint64_t fingerprint_running(const struct agent *agent)
     return fingerprint_processes(agent, disk_fingerprint_file);
 }
 
-/* Returns the fingerprint of the content that runs if the operator's commands can install it, or 0. */
+/* Returns the fingerprint of the content that runs if the operator's commands can install it, or
+ * 0. */
 static uint64_t fingerprint_content(const struct agent *agent)
 {
     return runtime_traits(agent->runtime)->reinit
@@ -83,8 +85,8 @@ enum report_verdict {
     REPORT_IS_OF_CONTAINED, /* the new binary runs the previous release, which it contains */
 };
 
-/* Judges the version that the node reports. If the new binary would report the previous one too, the
- * installed binary is asked for its name. */
+/* Judges the version that the node reports. If the new binary would report the previous one too,
+ * the installed binary is asked for its name. */
 static enum report_verdict judge_report(struct agent *agent, const char *version)
 {
     const char *reported = sight_get_version(agent);
@@ -128,7 +130,8 @@ const char *guard_find_ignored_install(struct agent *agent, const char *version)
         return NULL;
     enum report_verdict report = judge_report(agent, version);
     if (report == REPORT_IS_OF_PREVIOUS)
-        return "the node still reports the previous version: check your reinit, or pass --force if that is right";
+        return "the node still reports the previous version: check your reinit, "
+               "or pass --force if that is right";
     bool sees_only_contained = report == REPORT_IS_OF_CONTAINED && runtime_pid(agent->runtime) <= 0;
     if (before == 0 || sees_only_contained || fingerprint_running(agent) != before)
         return NULL;

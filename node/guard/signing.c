@@ -38,8 +38,8 @@ static void locate_signing_file(struct agent *agent)
 }
 
 /* Returns the latest verified block if it proves that the network has restarted since the copy was
- * read, or else HEIGHT_NONE. Times only rise along a chain, so a lower block with a later time is of
- * a different one. */
+ * read, or else HEIGHT_NONE. Times only rise along a chain, so a lower block with a later time is
+ * of a different one. */
 static struct height find_block_of_restarted_network(const struct agent *agent)
 {
     const struct guard_signing *s = &agent->guard.signing;
@@ -119,8 +119,9 @@ static void select_signing_copy(struct agent *agent, const struct signing_state 
         guard_exchange_signing_copy(agent, &now, file->point.height);
 }
 
-/* Returns whether the genesis proves that the network has restarted under the copy's chain id. In an
- * upgrade with a halt the old chain gets new geneses too, and its signing state counts through all. */
+/* Returns whether the genesis proves that the network has restarted under the copy's chain id. In
+ * an upgrade with a halt the old chain gets new geneses too, and its signing state counts through
+ * all. */
 static bool has_new_genesis(const struct agent *agent)
 {
     const struct signing_owner now = read_owner(agent);
@@ -172,8 +173,8 @@ static bool is_file_put_back(const struct guard_signing *s, const struct signing
            !signing_is_lower(s->copy.point, file->point);
 }
 
-/* Discards the copy. If it is in the node's place, the file that it replaced returns. If there was or
- * is none, the node gets `fallback`, which can be NULL for a blank state. */
+/* Discards the copy. If it is in the node's place, the file that it replaced returns. If there was
+ * or is none, the node gets `fallback`, which can be NULL for a blank state. */
 static bool return_to_operators_file(struct agent *agent, const json_t *fallback,
                                      struct fault *fault)
 {
@@ -204,9 +205,9 @@ static void reset_after_network_restart(struct agent *agent, struct height block
     json_decref(at_block);
 }
 
-/* Returns whether a signing state lies far beyond both the copy and the chain, as one of a different
- * chain does. As a copy it would outlast the mistake, and keep the validator from ever signing again.
- * If no recent block shows where the chain is, the state has to be much further. */
+/* Returns whether a signing state lies far beyond both the copy and the chain, as one of a
+ * different chain does. As a copy it would outlast the mistake, and keep the validator from ever
+ * signing again. If no recent block shows where the chain is, the state has to be much further. */
 static bool is_implausible_height(const struct agent *agent, struct signing_point point)
 {
     const struct guard_signing *s = &agent->guard.signing;
@@ -358,10 +359,10 @@ void guard_create_blank_signing_state(struct agent *agent)
     place_signed(home, path);
     if (is_unused && !disk_allows(path, F_OK) && errno == ENOENT &&
         signing_state_write(path, NULL, &fault))
-        agent_say(
-            agent, LEVEL_INFO,
-            "%.200s was missing, as after a snapshot: this node signs nothing itself, and gets a blank one",
-            path);
+        agent_say(agent, LEVEL_INFO,
+                  "%.200s was missing, as after a snapshot: this node signs nothing itself, "
+                  "and gets a blank one",
+                  path);
 }
 
 bool guard_reset_signing_state(struct agent *agent, struct fault *fault)

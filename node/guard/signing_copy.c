@@ -1,5 +1,6 @@
-/* Stores the agent's copies of the signing state: one for each key and chain id. That of the node's present key and chain is in
- * signing-state.json. Each other one is set aside as signing-state-HASH.json, until the node has its key and chain again. */
+/* Stores the agent's copies of the signing state: one for each key and chain id. That of the node's
+ * present key and chain is in signing-state.json. Each other one is set aside as
+ * signing-state-HASH.json, until the node has its key and chain again. */
 #include <ctype.h>
 #include <openssl/sha.h>
 #include <string.h>
@@ -82,7 +83,8 @@ void guard_drop_signing_copy(struct agent *agent)
     guard_save_signing_copy(agent);
 }
 
-/* Writes the name under which this owner's copy is set aside. A chain id can have any characters, so the name has a hash. */
+/* Writes the name under which this owner's copy is set aside. A chain id can have any characters,
+ * so the name has a hash. */
 static void name_copy_aside(const struct signing_owner *owner, char name[ASIDE_NAME_MAX])
 {
     char chain_id[CHAIN_ID_MAX], text[sizeof owner->key + CHAIN_ID_MAX],

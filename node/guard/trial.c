@@ -91,7 +91,8 @@ void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok)
         const struct life_sight sight = guard_gather_versions(agent);
         guard_take_event(agent, &sight, life_judge_success(&agent->owner.life, &sight, step));
     } else if (step == STEP_RESTORE && agent->owner.life.stage == LIFE_RETURNING) {
-        /* A version that the operator installs next must not be given up for one that has failed to return. */
+        /* A version that the operator installs next must not be given up for one that has failed to
+         * return. */
         agent->guard.trial.record.account.budget = VERDICT_NO_BUDGET;
         guard_save_trial(agent);
     }
@@ -114,8 +115,8 @@ static void set_upgrade_height(struct agent *agent, uint64_t height, uint64_t pl
 }
 
 /* Updates record.last_height, the height of the next upgrade, from which no rollback is possible.
- * It comes from a plan, voted or agreed, or the node's halt-height, and stays until the node is beyond it
- * with nothing on trial that could lead back. */
+ * It comes from a plan, voted or agreed, or the node's halt-height, and stays until the node is
+ * beyond it with nothing on trial that could lead back. */
 static void track_upgrade_height(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
@@ -147,7 +148,8 @@ static void track_upgrade_height(struct agent *agent)
     set_upgrade_height(agent, height, planned);
 }
 
-/* Drops the wishes of a request that has ended, and notes what has happened to the version if no step runs. */
+/* Drops the wishes of a request that has ended, and notes what has happened to the version if no
+ * step runs. */
 static void update_trial_from_turn(struct agent *agent)
 {
     struct guard_trial *trial = &agent->guard.trial;
@@ -165,7 +167,8 @@ static void update_trial_from_turn(struct agent *agent)
     guard_take_event(agent, &sight, life_judge_rest(life, &sight));
 }
 
-/* Begins a new era once the chain has reached an upgrade's height, even if it is installed by hand. */
+/* Begins a new era once the chain has reached an upgrade's height, even if it is installed by
+ * hand. */
 static void enter_era_if_reached(struct agent *agent)
 {
     uint64_t height = agent->guard.trial.record.last_height;
@@ -174,7 +177,8 @@ static void enter_era_if_reached(struct agent *agent)
         requests_enter_era(&agent->owner.requests, height);
 }
 
-/* Begins the era of an upgrade that no plan has announced, and bars rollbacks across it. A height of 0 is ignored. */
+/* Begins the era of an upgrade that no plan has announced, and bars rollbacks across it. A height
+ * of 0 is ignored. */
 static void enter_found_era(struct agent *agent, uint64_t height)
 {
     if (height == 0)
@@ -184,8 +188,8 @@ static void enter_found_era(struct agent *agent, uint64_t height)
     guard_save_trial(agent);
 }
 
-/* Looks for an upgrade in the node's data, its switch and the validators' signal. A plan can come and go
- * between two queries, or while no agent runs. */
+/* Looks for an upgrade in the node's data, its switch and the validators' signal. A plan can come
+ * and go between two queries, or while no agent runs. */
 static void look_for_upgrade(struct agent *agent)
 {
     const struct life *life = &agent->owner.life;
@@ -242,8 +246,8 @@ void guard_poll_trial(struct agent *agent)
 
 /* --- the verdict --- */
 
-/* Returns whether the node has executed no block since its start, on a chain that makes an empty one
- * now and then. Where no signature is expected, that block is the only test of its version. */
+/* Returns whether the node has executed no block since its start, on a chain that makes an empty
+ * one now and then. Where no signature is expected, that block is the only test of its version. */
 static bool is_version_untried(const struct agent *agent)
 {
     return agent_is_ready(agent) && !view_empty_blocks(agent_view(agent)) &&
@@ -434,8 +438,9 @@ uint64_t guard_find_proof_height(const struct agent *agent)
     return (signed_to > height ? signed_to : height) + PROOF_BLOCKS;
 }
 
-/* Returns whether the node has executed a block after the upgrade's, and the chain rests there. That
- * block has the others' hash of the upgrade's result, and the next one can be ten minutes away. */
+/* Returns whether the node has executed a block after the upgrade's, and the chain rests there.
+ * That block has the others' hash of the upgrade's result, and the next one can be ten minutes
+ * away. */
 static bool rests_after_upgrade(const struct agent *agent)
 {
     const struct feed_own *own = agent_get_own_node(agent);
@@ -447,7 +452,8 @@ static bool rests_after_upgrade(const struct agent *agent)
            pace_measure(agent).idle_ms >= PACE_REST_MS;
 }
 
-/* Returns whether the validator signs with that version. Out of the set, being in sync is enough. */
+/* Returns whether the validator signs with that version. Out of the set, being in sync is
+ * enough. */
 static bool has_upgrade_passed(const struct agent *agent)
 {
     uint64_t proof_height = agent->guard.trial.proof_height;
@@ -462,7 +468,8 @@ static bool has_upgrade_passed(const struct agent *agent)
                                : own->latest.n + LAG_MAX >= view_head(view).n;
 }
 
-/* It has no budget, as nothing can return, and can migrate until it has taken a block after the upgrade. */
+/* It has no budget, as nothing can return, and can migrate until it has taken a block after the
+ * upgrade. */
 enum verdict guard_judge_upgrade(struct agent *agent, bool runs)
 {
     struct guard_trial *trial = &agent->guard.trial;
@@ -487,8 +494,8 @@ enum verdict guard_judge_upgrade(struct agent *agent, bool runs)
             !has_migrated && node_progress_is_active(&trial->works, runtime_pid(agent->runtime),
                                                      place_home(agent->settings)),
         .is_in_set = agent_is_ready(agent) && agent_in_set(agent)};
-    if (sight.is_in_set &&
-        own->latest.n > trial->evidence.height) /* a signature would have passed it */
+    /* a signature would have passed it */
+    if (sight.is_in_set && own->latest.n > trial->evidence.height)
         verdict_count_block(&account, &trial->evidence, false);
     enum verdict verdict = verdict_judge(&account, &trial->evidence, &sight);
     trial->verdict = verdict_has_failed(verdict) ? verdict : VERDICT_OPEN;

@@ -10,8 +10,8 @@
 #include "node/base/rights.h"
 #include "node/base/record_file.h"
 
-#define RESERVE                                                                                    \
-    "reserve" /* a version that fills the disk must not keep the journal from recording its return */
+/* a version that fills the disk must not keep the journal from recording its return */
+#define RESERVE "reserve"
 #define RESERVE_BYTES ((off_t)1 << 20)
 
 static const char *const stages[] = {"none", "final", "begun", "installed", "returning"};
@@ -52,7 +52,8 @@ static json_t *build_seen_json(const struct life_seen *seen)
                      json_fingerprint(seen->content), "era", json_number(seen->era));
 }
 
-/* Reads the upgrade at a height. Earlier releases have this as a part of its own, with the operator's version, and without the stage LIFE_FINAL. */
+/* Reads the upgrade at a height. Earlier releases have this as a part of its own, with the
+ * operator's version, and without the stage LIFE_FINAL. */
 static void parse_upgrade(const json_t *kept, struct life *life)
 {
     const char *stage = in_text(kept, "stage");
@@ -153,7 +154,8 @@ static json_t *build_trial_json(const struct agent *agent)
     for (size_t i = 0; i < GUARD_FAILED_MAX && *record->failed[i]; i++)
         json_array_append_new(failed, json_text(record->failed[i]));
     return json_pack(
-        "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, s:o, s:I, s:b,"
+        "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, "
+        "s:o, s:I, s:b,"
         " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o, s:o, s:b, s:o, s:o, s:o, s:o}",
         "version", 1, "stage", stages[life->stage], "target", json_text(life->version), "budget",
         account->budget == VERDICT_NO_BUDGET ? NULL : json_number(account->budget), "missed",

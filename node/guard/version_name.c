@@ -1,5 +1,5 @@
-/* Asks the binary of a patch what it calls itself, to compare that with what nodes report. The names
- * of folders and tags often differ from both. */
+/* Asks the binary of a patch what it calls itself, to compare that with what nodes report. The
+ * names of folders and tags often differ from both. */
 #include <string.h>
 
 #include "node/binary/ready.h"
@@ -59,7 +59,8 @@ static void begin_question(struct agent *agent, struct version_question *questio
     question->ready = config.tree || config.driver_command ? ready_create(&config, &ignored) : NULL;
 }
 
-/* Returns the answer, or NULL while it is awaited. A driver's command has no state until it ends. */
+/* Returns the answer, or NULL while it is awaited. A driver's command has no state until it
+ * ends. */
 static const char *poll_question(struct version_question *question)
 {
     static const struct fetch_source nowhere = {.info = "", .checksum = "", .trouble = ""};

@@ -39,7 +39,8 @@ void witness_record_height(struct height_report *report, uint64_t height)
 
 /* --- the operator's own nodes --- */
 
-/* Returns a hash of the node id at the start of "ID", "ID@HOST:PORT" or "ID,ID", however it is spelled. */
+/* Returns a hash of the node id at the start of "ID", "ID@HOST:PORT" or "ID,ID", however it is
+ * spelled. */
 static uint64_t hash_node_id(const char *text)
 {
     uint64_t hash = FNV_BASIS;
@@ -65,8 +66,8 @@ void witness_note_own_node(struct agent *agent, const char *node_id)
         all->own_ids[all->own_id_count++] = id;
 }
 
-/* Returns whether "ID@HOST:PORT" has an address of a private network. Loopback does not count: the nodes of
- * a test network meet there. */
+/* Returns whether "ID@HOST:PORT" has an address of a private network. Loopback does not count: the
+ * nodes of a test network meet there. */
 static bool has_private_address(const char *peer)
 {
     char host[INET6_ADDRSTRLEN];
@@ -122,9 +123,8 @@ bool witness_is_other_current(const struct agent *agent, uint32_t endpoint)
             shown[i].ms = one->status.latest_time_ms;
     }
     bool is_witness = source_is_witness(&sources, endpoint);
-    shown[0] =
-        agent->alarm.latest
-            .time; /* from any source, so it can show that this one is behind, but confirms nothing */
+    /* from any source, so it can show that this one is behind, but confirms nothing */
+    shown[0] = agent->alarm.latest.time;
     return is_witness && !source_is_behind(&sources, endpoint);
 }
 
@@ -215,7 +215,8 @@ static void store_outside_peers(struct agent *agent, const json_t *dump, bool is
                                            .height = reply_read_peer_height(peer),
                                            .heard_ms = zclock_mono(),
                                            .is_by_member = is_by_member};
-        /* Sei leaves the address of some inbound peers empty, and those can be the operator's own. */
+        /* Sei leaves the address of some inbound peers empty, and those can be the operator's
+         * own. */
         bool is_nameless = !*address && json_object_get(peer, "node_address");
         if (heard.height > 0 && index < HEIGHTS_MAX && !is_nameless)
             store_outside_peer(&agent->witnesses, heard);

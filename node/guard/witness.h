@@ -25,7 +25,8 @@ void witness_note_own_node(struct agent *agent, const char *node_id);
 /* Takes note of the own nodes that the config.toml in this home lists. */
 void witness_read_own_nodes(struct agent *agent, const char *home);
 
-/* Returns whether this node of chain.others shows the chain as it is now (coord/source.h), by the latest comparison. */
+/* Returns whether this node of chain.others shows the chain as it is now (coord/source.h), by the
+ * latest comparison. */
 bool witness_is_other_current(const struct agent *agent, uint32_t endpoint);
 /* Records the heights of those that do, from the latest comparison. */
 void witness_take_others(struct agent *agent);
@@ -56,7 +57,8 @@ void guard_ask_for_heights(struct agent *agent);
 /* Returns whether they were asked lately, so that the peers of the group's members are wanted. */
 bool guard_wants_peer_heights(const struct agent *agent);
 
-/* Returns whether the node tells its status, and has long left the question about its consensus open. It does so while it executes a block. */
+/* Returns whether the node tells its status, and has long left the question about its consensus
+ * open. It does so while it executes a block. */
 bool guard_is_node_executing(const struct agent *agent);
 
 /* Returns whether the chain is proven to have halted, even if it is one that can idle. */

@@ -269,8 +269,8 @@ static void fetch_names_and_properties(struct fetcher *fetcher)
         fetch_slashing_window(fetcher);
 }
 
-/* Appends the kind of chain, the validators' monikers and what else no block shows to the file of saved answers, if there is
- * one. */
+/* Appends the kind of chain, the validators' monikers and what else no block shows to the file of
+ * saved answers, if there is one. */
 static void save_names(const struct fetcher *fetcher)
 {
     const struct block_history *history = fetcher->import->history;

@@ -33,7 +33,8 @@ static bool read_file_header(const char *path, unsigned char head[HEAD], struct 
     return size > 0 || fault_set(fault, "%s", size == 0 ? "it is empty" : strerror(errno));
 }
 
-/* Returns whether an ELF header has the class, byte order and machine of our own binary, which is known to run here. */
+/* Returns whether an ELF header has the class, byte order and machine of our own binary, which is
+ * known to run here. */
 static bool has_our_architecture(const unsigned char head[HEAD])
 {
     unsigned char ours[HEAD];
@@ -96,8 +97,8 @@ bool binary_lacks_command(const char *path, const char *command)
     return has_cobra;
 }
 
-/* Checks that the binary accepts the flags in `words`. `text` holds its help, and is overwritten. A flag that the help omits might be
- * hidden, so the binary is then run with the flags and --help. */
+/* Checks that the binary accepts the flags in `words`. `text` holds its help, and is overwritten. A
+ * flag that the help omits might be hidden, so the binary is then run with the flags and --help. */
 static bool check_flags_known(const char *path, char *const *words, char *text, int64_t timeout_ms,
                               struct fault *fault)
 {

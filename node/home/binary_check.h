@@ -1,4 +1,5 @@
-/* Checks a node's binary days before it is needed, to catch a saved web page, a partial download or a build for a different processor. */
+/* Checks a node's binary days before it is needed, to catch a saved web page, a partial download or
+ * a build for a different processor. */
 #ifndef STAGGER_NODE_HOME_BINARY_CHECK_H
 #define STAGGER_NODE_HOME_BINARY_CHECK_H
 
@@ -9,15 +10,17 @@
 /* Checks by its first bytes that a file is a script, or an ELF binary for this machine. */
 MUST_CHECK bool binary_check_format(const char *path, struct fault *fault);
 
-/* Returns whether an ELF binary ends before the parts that it would load, as after an interrupted copy. */
+/* Returns whether an ELF binary ends before the parts that it would load, as after an interrupted
+ * copy. */
 bool binary_is_cut_short(const char *path);
 
 /* Returns true only if the binary certainly lacks a subcommand: it contains a message of cobra, so
  * it is not packed or a script, but it does not contain `command`. Reads the whole file. */
 bool binary_lacks_command(const char *path, const char *command);
 
-/* Checks that the binary runs here, knows the command and flags in `args`, and would use this home. It asks only for help, which starts
- * nothing. A binary that does not answer within ten seconds passes. */
+/* Checks that the binary runs here, knows the command and flags in `args`, and would use this home.
+ * It asks only for help, which starts nothing. A binary that does not answer within ten seconds
+ * passes. */
 MUST_CHECK bool binary_check_start_args(const char *path, const char *home, const char *args,
                                         struct fault *fault);
 

@@ -17,11 +17,13 @@ static const char *const databases[] = {
     "tendermint/*.db", "state_commit/*", "state_store/*/*",
 };
 
-/* Every node holds its blocks, however it arranges the rest. This is not for db_dir, which can have other nodes' folders in it. */
+/* Every node holds its blocks, however it arranges the rest. This is not for db_dir, which can have
+ * other nodes' folders in it. */
 static const char nested_blocks[] = "*/blockstore.db";
 
 struct lock_probe {
-    /* Examines a file or folder that a database might lock. Returns a positive number to end the search. */
+    /* Examines a file or folder that a database might lock. Returns a positive number to end the
+     * search. */
     int (*examine)(const char *path, const struct lock_summary *summary);
     const struct lock_summary *summary;
 };
@@ -40,7 +42,8 @@ static int probe_database(const char *database, const struct lock_probe *probe)
 
 static int probe_matches(const char *folder, const char *pattern, const struct lock_probe *probe);
 
-/* Probes an entry of `folder`: as a database, or for the `rest` of a pattern if that is not NULL. */
+/* Probes an entry of `folder`: as a database, or for the `rest` of a pattern if that is not
+ * NULL. */
 /* NOLINTNEXTLINE(misc-no-recursion): it is as deep as a pattern has parts. */
 static int probe_entry(const char *folder, const char *name, const char *rest,
                        const struct lock_probe *probe)
@@ -52,7 +55,8 @@ static int probe_entry(const char *folder, const char *name, const char *rest,
     return rest ? probe_matches(path, rest + 1, probe) : probe_database(path, probe);
 }
 
-/* Probes the databases below `folder` that match the pattern, and returns the first positive answer. Hidden entries never match. */
+/* Probes the databases below `folder` that match the pattern, and returns the first positive
+ * answer. Hidden entries never match. */
 /* NOLINTNEXTLINE(misc-no-recursion) */
 static int probe_matches(const char *folder, const char *pattern, const struct lock_probe *probe)
 {

@@ -1,23 +1,27 @@
-/* Decides which locks show that a node runs in a home. Starts, backups and restores all go by this rule.
+/* Decides which locks show that a node runs in a home. Starts, backups and restores all go by this
+ * rule.
  *
- * A lock is the node's if it is on a database of CometBFT or of the application, in HOME/data or in db_dir:
+ * A lock is the node's if it is on a database of CometBFT or of the application, in HOME/data or in
+ * db_dir:
  *
  *     data/blockstore.db/LOCK               the node's, like state.db and application.db
  *     data/tendermint/blockstore.db/LOCK    the node's: Sei keeps its databases deeper
  *     data/oracle/LOCK, data/indexer.db     a sidecar's, which has no key and keeps no node from starting
  *
- * goleveldb, LevelDB, RocksDB and Pebble lock NAME/LOCK, Badger the folder NAME, and bbolt the file NAME. lock.h says whose lock counts.
+ * goleveldb, LevelDB, RocksDB and Pebble lock NAME/LOCK, Badger the folder NAME, and bbolt the file
+ * NAME. lock.h says whose lock counts.
  */
 #ifndef STAGGER_NODE_HOME_DATABASES_H
 #define STAGGER_NODE_HOME_DATABASES_H
 
 #include <stdbool.h>
 
-/* Returns whether one of the node's databases is locked, even by a process that cannot be seen from here, as in a container. */
+/* Returns whether one of the node's databases is locked, even by a process that cannot be seen from
+ * here, as in a container. */
 bool databases_are_locked(const char *home);
 
-/* Returns the pid of a process that has locked one of the node's databases, or 0 if /proc/locks shows none. It opens no database, so it
- * needs no right to read them. */
+/* Returns the pid of a process that has locked one of the node's databases, or 0 if /proc/locks
+ * shows none. It opens no database, so it needs no right to read them. */
 int databases_find_holder(const char *home);
 
 #endif

@@ -10,7 +10,8 @@
 #define SMALL_PERCENT 10 /* the limit of a small disk, up to SMALL_BYTES */
 #define SMALL_BYTES (4000 * MB)
 
-/* Returns the share in whole percent. It does not overflow on a network's disk that claims exabytes. */
+/* Returns the share in whole percent. It does not overflow on a network's disk that claims
+ * exabytes. */
 static uint64_t compute_percent(uint64_t part, uint64_t whole)
 {
     if (part > UINT64_MAX / 100)
@@ -47,7 +48,8 @@ bool free_space_judge_disk(const struct statvfs *disk, struct free_space *space)
     return true;
 }
 
-/* Measures the disk of FOLDER/NAME, and keeps it if it is the fullest so far. Returns whether it could be measured. */
+/* Measures the disk of FOLDER/NAME, and keeps it if it is the fullest so far. Returns whether it
+ * could be measured. */
 static bool measure_folder(const char *folder, const char *name, struct free_space *least)
 {
     struct free_space space;
@@ -66,7 +68,8 @@ static bool measure_folder(const char *folder, const char *name, struct free_spa
     return true;
 }
 
-/* Measures the disks of the node's home, and of each part of its state that can be on a different one. */
+/* Measures the disks of the node's home, and of each part of its state that can be on a different
+ * one. */
 static bool measure_home(const char *home, struct free_space *least)
 {
     char folder[PATH_MAX];

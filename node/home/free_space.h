@@ -1,7 +1,9 @@
-/* Finds the fullest of the disks that the node and the agent write to, for `stagger check` and for the agent's warning.
+/* Finds the fullest of the disks that the node and the agent write to, for `stagger check` and for
+ * the agent's warning.
  *
- * A disk is filling up if less than 3 % of it are free, or less than 10 % and less than 4 GB; or less than 3 % of its inodes. The
- * shares are those of `df`: what is reserved for root counts neither as used nor as free. */
+ * A disk is filling up if less than 3 % of it are free, or less than 10 % and less than 4 GB; or
+ * less than 3 % of its inodes. The shares are those of `df`: what is reserved for root counts
+ * neither as used nor as free. */
 #ifndef STAGGER_NODE_HOME_FREE_SPACE_H
 #define STAGGER_NODE_HOME_FREE_SPACE_H
 
@@ -10,7 +12,8 @@
 #include "node/base/shell.h"
 #include "node/home/places.h"
 
-/* A warning lasts until so much is free, in percent of its limit. Databases grow and shrink all the time. */
+/* A warning lasts until so much is free, in percent of its limit. Databases grow and shrink all the
+ * time. */
 #define FREE_SPACE_RELIEF_PERCENT 125
 
 struct free_space {
@@ -25,8 +28,8 @@ struct free_space {
 /* Fills in the figures of a disk. Returns false if it reports no size. */
 bool free_space_judge_disk(const struct statvfs *disk, struct free_space *space);
 
-/* Finds the disk that is closest to its limit. Returns false if none can be measured. `has_node` tells whether the node's data are
- * among those that were. */
+/* Finds the disk that is closest to its limit. Returns false if none can be measured. `has_node`
+ * tells whether the node's data are among those that were. */
 bool free_space_find_least(const struct settings *settings, struct free_space *least,
                            bool *has_node);
 

@@ -23,8 +23,8 @@
 
 #define PATH_ROOM 4096
 
-/* Returns the node's numeric setting `name` from its flags, variables or app.toml; 0 if it is not set. `args` is NULL if the agent does
- * not start the node itself. */
+/* Returns the node's numeric setting `name` from its flags, variables or app.toml; 0 if it is not
+ * set. `args` is NULL if the agent does not start the node itself. */
 static uint64_t read_number_setting(const char *home, const char *program, char *const *args,
                                     const char *name)
 {
@@ -66,7 +66,8 @@ void halt_settings_list_unused_versions(const struct settings *settings, uint64_
     }
 }
 
-/* Returns whether block `last` has reached halt-height, or the clock halt-time. If so, writes advice to `text`. */
+/* Returns whether block `last` has reached halt-height, or the clock halt-time. If so, writes
+ * advice to `text`. */
 static bool describe_reached_halt(const char *home, const char *program, char *const *args,
                                   uint64_t last, char *text, size_t size)
 {
@@ -94,7 +95,8 @@ static uint64_t find_latest_height(const char *home, uint64_t shown)
     return signed_to > shown ? signed_to : shown;
 }
 
-/* Returns the words of process.args, to be freed; NULL if the driver does not start the node with them. */
+/* Returns the words of process.args, to be freed; NULL if the driver does not start the node with
+ * them. */
 static char **split_node_args(const struct settings *settings)
 {
     return runtime_driver(settings)->is_parent
@@ -165,7 +167,8 @@ static size_t skip_encoding_mark(const struct config_file *file)
 }
 
 /* Finds the value of halt-height, with its quotes, as a range of the file's text. The node reads it
- * only before the first table, and only in that spelling, which node_config_find() does not insist on. */
+ * only before the first table, and only in that spelling, which node_config_find() does not insist
+ * on. */
 static bool find_height_value(const struct config_file *file, size_t *from, size_t *to)
 {
     static const char key[] = "halt-height";

@@ -1,5 +1,6 @@
-/* Detects a node that its own settings have halted for an agreed upgrade: `halt-height` or `halt-time` in config/app.toml, the flags of
- * the same names, or variables such as DCLD_HALT_HEIGHT. Up to Cosmos SDK 0.47 the process exits there, and each restart would take it
+/* Detects a node that its own settings have halted for an agreed upgrade: `halt-height` or
+ * `halt-time` in config/app.toml, the flags of the same names, or variables such as
+ * DCLD_HALT_HEIGHT. Up to Cosmos SDK 0.47 the process exits there, and each restart would take it
  * past the halt. Later versions refuse the next block, and keep answering. */
 #ifndef STAGGER_NODE_HOME_HALT_SETTINGS_H
 #define STAGGER_NODE_HOME_HALT_SETTINGS_H
@@ -19,21 +20,24 @@ uint64_t halt_settings_read_height(const struct settings *settings);
 /* Returns the Unix time at which they will stop it; 0 for none. */
 uint64_t halt_settings_read_time(const struct settings *settings);
 
-/* Reads halt-height from config/app.toml alone; 0 if it has none. Fails if the file cannot be read, or
- * this user could not change it. */
+/* Reads halt-height from config/app.toml alone; 0 if it has none. Fails if the file cannot be read,
+ * or this user could not change it. */
 MUST_CHECK bool halt_settings_read_file(const char *home, uint64_t *height, struct fault *fault);
 
 /* Makes config/app.toml have this halt-height, durably; 0 is none. Changes nothing else in it. */
 MUST_CHECK bool halt_settings_write_file(const char *home, uint64_t height, struct fault *fault);
 
-/* Returns the height that a line of the node's output names if it says that halt-height has stopped the node, and otherwise 0. */
+/* Returns the height that a line of the node's output names if it says that halt-height has stopped
+ * the node, and otherwise 0. */
 uint64_t halt_settings_parse_log_line(const char *line);
 
-/* Returns whether the node's log_level leaves that line out, which up to Cosmos SDK 0.47 has the level info. */
+/* Returns whether the node's log_level leaves that line out, which up to Cosmos SDK 0.47 has the
+ * level info. */
 bool halt_settings_hide_log_line(const char *home);
 
-/* Calls take() for each version in cosmovisor's tree that could be the release for a halt at this height: it has never been installed for an
- * upgrade, and its binary came after the current one. There is none if the current version was installed for that halt. */
+/* Calls take() for each version in cosmovisor's tree that could be the release for a halt at this
+ * height: it has never been installed for an upgrade, and its binary came after the current one.
+ * There is none if the current version was installed for that halt. */
 void halt_settings_list_unused_versions(const struct settings *settings, uint64_t height,
                                         void (*take)(void *owner, const char *name), void *owner);
 
@@ -43,7 +47,8 @@ void halt_settings_list_unused_versions(const struct settings *settings, uint64_
 bool halt_settings_have_stopped_node(const struct settings *settings, uint64_t shown, char *text,
                                      size_t size);
 
-/* Returns whether the node's --unsafe-skip-upgrades lists this height, in either form that the node reads: "51 52" or "51,52". */
+/* Returns whether the node's --unsafe-skip-upgrades lists this height, in either form that the node
+ * reads: "51 52" or "51,52". */
 bool halt_settings_skip_height(const struct settings *settings, uint64_t height);
 
 #endif

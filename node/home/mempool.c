@@ -13,7 +13,8 @@
 #define MARK "0 # stagger: no transactions until block "
 #define THEN ", then "
 
-/* The node's config.toml, and where its line with the mempool's size is. The caller frees file.text. */
+/* The node's config.toml, and where its line with the mempool's size is. The caller frees
+ * file.text. */
 struct config {
     struct config_file file;
     size_t line, value, end; /* offsets of that line, of its value, and of its end */

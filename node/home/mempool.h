@@ -1,10 +1,12 @@
-/* Makes a node refuse transactions, by setting its mempool's size to 0 in HOME/config/config.toml. The node reads that when it starts.
+/* Makes a node refuse transactions, by setting its mempool's size to 0 in HOME/config/config.toml.
+ * The node reads that when it starts.
  *
  *     size = 5000                                                               # as the operator has it
  *     size = 0 # stagger: no transactions until block 61, then size = 5000      # as it is while a new chain is on trial
  *
- * The original line stays in the comment, so anyone can restore it without the agent. An edit by the operator wins: a line with a size
- * other than 0 is no longer touched. The rest of the file stays as it is, byte for byte. */
+ * The original line stays in the comment, so anyone can restore it without the agent. An edit by
+ * the operator wins: a line with a size other than 0 is no longer touched. The rest of the file
+ * stays as it is, byte for byte. */
 #ifndef STAGGER_NODE_HOME_MEMPOOL_H
 #define STAGGER_NODE_HOME_MEMPOOL_H
 

@@ -21,7 +21,8 @@
 
 /* --- the node's process --- */
 
-/* Returns whether a process has this file open with a lock. /proc/locks cannot tell, as it names the parent of an inherited one. */
+/* Returns whether a process has this file open with a lock. /proc/locks cannot tell, as it names
+ * the parent of an inherited one. */
 static bool holds_lock(pid_t pid, const struct stat *file)
 {
     char path[PATH_MAX], text[2048];
@@ -38,7 +39,8 @@ static bool holds_lock(pid_t pid, const struct stat *file)
     return false;
 }
 
-/* Returns whether the process is a command of stagger, which locks the node's file too while it works on the data. */
+/* Returns whether the process is a command of stagger, which locks the node's file too while it
+ * works on the data. */
 static bool is_stagger_command(pid_t pid)
 {
     char path[64];
@@ -60,7 +62,8 @@ static pid_t find_started_node(int home)
     return is_held && !is_stagger_command(identity.pid) ? identity.pid : 0;
 }
 
-/* Opens data/ in the open home. Returns -1 for a link to a folder that is not the owner's: it can be a different node's. */
+/* Opens data/ in the open home. Returns -1 for a link to a folder that is not the owner's: it can
+ * be a different node's. */
 static int open_own_data(int home, uid_t owner)
 {
     struct stat about;
@@ -72,7 +75,8 @@ static int open_own_data(int home, uid_t owner)
                                                                : -1;
 }
 
-/* Returns the node that has locked a database in the open home, or 0. A command such as `gaiad export` does not count. */
+/* Returns the node that has locked a database in the open home, or 0. A command such as
+ * `gaiad export` does not count. */
 static pid_t find_locking_node(int home, uid_t owner)
 {
     static const char *const databases[] = {"application.db", "blockstore.db", "state.db"};
@@ -89,7 +93,8 @@ static pid_t find_locking_node(int home, uid_t owner)
     return 0;
 }
 
-/* Returns as whom the node of a user's home runs right now. It is NODE_USER_AUTO if none runs, or if the home is root's anyway. */
+/* Returns as whom the node of a user's home runs right now. It is NODE_USER_AUTO if none runs, or
+ * if the home is root's anyway. */
 static enum node_user observe_node_user(const char *home)
 {
     RIGHTS_AS(0);
@@ -167,7 +172,8 @@ bool home_record_node_user(const struct settings *settings)
 
 /* --- data that the node's user cannot open --- */
 
-/* Returns whether an entry of a folder is root's, and the present user lacks the access that a node needs. */
+/* Returns whether an entry of a folder is root's, and the present user lacks the access that a node
+ * needs. */
 static bool is_closed_by_root(const char *folder, const char *name, int needed, char path[PATH_MAX])
 {
     struct stat about;
@@ -177,7 +183,8 @@ static bool is_closed_by_root(const char *folder, const char *name, int needed, 
     return !disk_allows(path, S_ISDIR(about.st_mode) ? R_OK | W_OK | X_OK : needed);
 }
 
-/* Finds such an entry in a database or the WAL. Their locks and journals are written to; the other files are only read. */
+/* Finds such an entry in a database or the WAL. Their locks and journals are written to; the other
+ * files are only read. */
 static bool find_closed_file(const char *folder, char path[PATH_MAX])
 {
     static const char *const written[] = {"LOCK", "LOG", "wal"};
@@ -192,8 +199,8 @@ static bool find_closed_file(const char *folder, char path[PATH_MAX])
     return false;
 }
 
-/* Finds a file or folder of root's that keeps the node from starting as the present user. Whatever else root has left in the data
- * does not count, or it would hide why a node has really exited. */
+/* Finds a file or folder of root's that keeps the node from starting as the present user. Whatever
+ * else root has left in the data does not count, or it would hide why a node has really exited. */
 static bool find_roots_data(const char *home, char path[PATH_MAX])
 {
     static const char *const needed[] = {"data", "data/priv_validator_state.json",
@@ -232,7 +239,8 @@ bool home_explain_roots_data(const struct settings *settings, struct fault *why,
     bool has_remedy = shell_has_command(remedy);
     (void)fault_set(
         why,
-        "%.60s is root's, and closed to the user %.32s: set process.user = root if the node and its agent are to run as root, or else %s%.150s%s",
+        "%.60s is root's, and closed to the user %.32s: "
+        "set process.user = root if the node and its agent are to run as root, or else %s%.150s%s",
         path + strlen(home) + 1, rights_name_user(user), has_remedy ? "`" : "give it to that user",
         shell_write_line(remedy, line), has_remedy ? "`" : "");
     return true;

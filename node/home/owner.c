@@ -25,7 +25,8 @@ static bool can_write_home(struct rights_owner user, const char *home)
     return disk_allows(home, W_OK | X_OK);
 }
 
-/* A home that is root's with only its data in the node's hands is a way to protect the binaries, and needs root to be upgraded. */
+/* A home that is root's with only its data in the node's hands is a way to protect the binaries,
+ * and needs root to be upgraded. */
 struct rights_owner home_find_owner(const char *home)
 {
     static const char *const parts[] = {"data", "config"};
@@ -61,8 +62,8 @@ static void give_entry(int entry, struct rights_owner owner)
     (void)!fchownat(entry, "", owner.uid, owner.gid, AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW);
 }
 
-/* Gives a file or link of root's to the user, if only root can have put it there and it is no secret. Returns false if it has to stay
- * hidden, and only its folders hide it. */
+/* Gives a file or link of root's to the user, if only root can have put it there and it is no
+ * secret. Returns false if it has to stay hidden, and only its folders hide it. */
 static bool reclaim_file(int entry, const char *name, const struct stat *about,
                          const struct reclaim *place)
 {
@@ -75,8 +76,9 @@ static bool reclaim_file(int entry, const char *name, const struct stat *about,
     return true;
 }
 
-/* Gives the user what is root's at or below `entry`. Returns false if the folders above it must stay closed. A folder comes after its
- * contents, so that the user cannot put anything into it in between. */
+/* Gives the user what is root's at or below `entry`. Returns false if the folders above it must
+ * stay closed. A folder comes after its contents, so that the user cannot put anything into it in
+ * between. */
 static bool reclaim_entry(int entry, const char *name, const struct reclaim *place)
 {
     struct reclaim inner = *place;

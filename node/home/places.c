@@ -145,7 +145,8 @@ bool place_outside(const char *home, const char *data, unsigned index, struct pl
     return resolve_from_home(home, path, out->path) && !place_is_within(out->path, data);
 }
 
-/* Returns whether a path exists or would be created within the home or its data, which can be a link. Any other missing path might be on a disk that is not mounted. */
+/* Returns whether a path exists or would be created within the home or its data, which can be a
+ * link. Any other missing path might be on a disk that is not mounted. */
 static bool is_reachable(const char *home, const char *path)
 {
     char above[PLACE_MAX], real[PATH_MAX], root[PATH_MAX];
@@ -161,7 +162,8 @@ static bool is_reachable(const char *home, const char *path)
     return true;
 }
 
-/* Checks that the path in the node's setting `key`, if set, exists or would be created within the home. */
+/* Checks that the path in the node's setting `key`, if set, exists or would be created within the
+ * home. */
 static bool check_reachable(const char *home, const char *key, struct fault *fault)
 {
     char path[PLACE_MAX];
@@ -211,7 +213,8 @@ bool place_find_wal(const char *home, char folder[PATH_MAX])
     return resolve_from_home(home, place.path, folder);
 }
 
-/* Checks that no essential database is a dangling link. A backup without it would look complete, and push a good one out. */
+/* Checks that no essential database is a dangling link. A backup without it would look complete,
+ * and push a good one out. */
 static bool check_links(const char *data, struct fault *fault)
 {
     static const char *const needed[] = {"application.db", "blockstore.db", "state.db"};
@@ -320,7 +323,8 @@ bool place_check_signing_state_path(const char *home, struct fault *fault)
                      path);
 }
 
-/* Returns whether the signing state has a non-default path that backups include, so that a restore would bring back an old one. */
+/* Returns whether the signing state has a non-default path that backups include, so that a restore
+ * would bring back an old one. */
 static bool is_state_in_backups(const char *home, const char *data)
 {
     char path[PLACE_MAX], real[PATH_MAX];

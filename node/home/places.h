@@ -1,4 +1,5 @@
-/* Finds the files of a node's state. Some can be outside of HOME/data, and restoring a backup without those would mix two states.
+/* Finds the files of a node's state. Some can be outside of HOME/data, and restoring a backup
+ * without those would mix two states.
  *
  *     config/config.toml   db_dir                      state.db, blockstore.db, ... of CometBFT
  *                          wal_file                    the log of consensus
@@ -19,10 +20,11 @@
 
 #define PLACE_MAX 8192
 #define PLACE_STATE "priv_validator_state.json"
-#define PLACE_HELD                                                                                 \
-    ".stagger-signed" /* what was signed last, in HOME/data, while an upgrade lets nobody sign */
+/* what was signed last, in HOME/data, while an upgrade lets nobody sign */
+#define PLACE_HELD ".stagger-signed"
 
-/* Returns the node's home on this host, from process.home or $DAEMON_HOME; NULL if neither is set. */
+/* Returns the node's home on this host, from process.home or $DAEMON_HOME; NULL if neither is
+ * set. */
 const char *place_home(const struct settings *settings);
 
 /* A part of the state that is not in HOME/data. */
@@ -37,7 +39,8 @@ struct place_outside {
 };
 #define PLACES_OUTSIDE 11
 
-/* The entries of HOME/data that operators move to a different disk and link to: parts of the state, and snapshots. */
+/* The entries of HOME/data that operators move to a different disk and link to: parts of the state,
+ * and snapshots. */
 extern const char *const place_links[];
 
 /* Returns the name of a part of the node's state that can lie outside of data/, such as "wasm" or
@@ -53,7 +56,8 @@ void place_set_path(struct place_outside *place, const char *path);
  * must not be a link in data/. */
 MUST_CHECK bool place_create(const char *home, unsigned index, struct fault *fault);
 
-/* Finds the folder of CometBFT's databases, without links. Returns false if db_dir is the usual "data", or does not exist. */
+/* Finds the folder of CometBFT's databases, without links. Returns false if db_dir is the usual
+ * "data", or does not exist. */
 bool place_find_db_dir(const char *home, char folder[PATH_MAX]);
 
 /* Finds the folder of the node's WAL, without links. Returns false if there is none. */
@@ -88,7 +92,8 @@ MUST_CHECK bool place_data(const char *home, char *data, size_t room, struct fau
  * has not made for this node. */
 void place_next_to_data(const char *data, const char *ending, char *path, size_t room);
 
-/* Returns whether another program signs for the node (priv_validator_laddr). Its signing state file then means nothing. */
+/* Returns whether another program signs for the node (priv_validator_laddr). Its signing state file
+ * then means nothing. */
 bool place_signs_remotely(const char *home);
 
 /* Writes the path of the validator's key file (priv_validator_key_file), as the node finds it. */
@@ -100,7 +105,8 @@ bool place_is_usual_path(const char *home, const char *path, const char *folder,
 /* Writes the path of the genesis (genesis_file), as the node finds it. */
 void place_find_genesis_file(const char *home, char path[PLACE_MAX]);
 
-/* Replaces the path of a symbolic link by that of its target, which need not exist. Returns false if it is not a link. */
+/* Replaces the path of a symbolic link by that of its target, which need not exist. Returns false
+ * if it is not a link. */
 bool place_follow_link(char path[PLACE_MAX]);
 
 /* Writes the path of the signing state (priv_validator_state_file), as the node finds it. */
@@ -109,14 +115,16 @@ void place_signed(const char *home, char path[PLACE_MAX]);
 /* Returns the height in the signing state; 0 if it is unknown, as with a remote signer. */
 uint64_t place_signed_height(const char *home);
 
-/* Checks that the signing state has its default path. An upgrade replaces HOME/data together with the signing state of that chain; a
- * file elsewhere would stay, and belong to a different chain. */
+/* Checks that the signing state has its default path. An upgrade replaces HOME/data together with
+ * the signing state of that chain; a file elsewhere would stay, and belong to a different chain. */
 MUST_CHECK bool place_check_signing_state_path(const char *home, struct fault *fault);
 
-/* Returns whether a folder cannot be renamed or replaced: it is a mount point or a subvolume, or its owner cannot write to its parent. */
+/* Returns whether a folder cannot be renamed or replaced: it is a mount point or a subvolume, or
+ * its owner cannot write to its parent. */
 bool place_is_unmovable(const char *folder);
 
-/* Checks that HOME/data can be replaced as a whole: places_check() passes, no part is outside of it, and it can be renamed. */
+/* Checks that HOME/data can be replaced as a whole: places_check() passes, no part is outside of
+ * it, and it can be renamed. */
 MUST_CHECK bool places_check_data_replaceable(const char *home, const char *data,
                                               struct fault *fault);
 

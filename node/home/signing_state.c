@@ -25,7 +25,8 @@
 
 /* --- the state --- */
 
-/* Reads a member that is a number or a string of digits. Early versions of Tendermint write the round as a string too. */
+/* Reads a member that is a number or a string of digits. Early versions of Tendermint write the
+ * round as a string too. */
 static bool read_whole_number(const json_t *object, const char *key, uint64_t *number)
 {
     const json_t *value = json_object_get(object, key);
@@ -132,7 +133,8 @@ static void append_network_identity(const char *path, char *out, size_t room)
     free(text);
 }
 
-/* Reads a key file up to the name of its private key, so that no secret gets into memory. The address comes before that. */
+/* Reads a key file up to the name of its private key, so that no secret gets into memory. The
+ * address comes before that. */
 static void read_public_part(const char *path, char text[KEY_HEAD_BYTES])
 {
     static const char secret[] = "\"priv_key\"";

@@ -45,8 +45,8 @@ struct parser {
     enum toml_verdict verdict;
     struct fault *why;
     regex_t valid_word, doubtful_word;
-    /* The keys so far, by their table's number and their name. Each has its "kind", the "offset" of its definition, and its
-     * own number as a "table". */
+    /* The keys so far, by their table's number and their name. Each has its "kind", the "offset" of
+     * its definition, and its own number as a "table". */
     json_t *keys;
     int64_t table_count;
     int depth;        /* of arrays and inline tables */
@@ -63,7 +63,8 @@ static int find_line(const struct parser *parser, const char *at)
     return line;
 }
 
-/* Records a mistake at the present place, if it is the worst so far. Returns whether to continue. */
+/* Records a mistake at the present place, if it is the worst so far. Returns whether to
+ * continue. */
 __attribute__((format(printf, 3, 4))) static bool note_mistake(struct parser *parser,
                                                                enum toml_verdict verdict,
                                                                const char *format, ...)
@@ -99,7 +100,8 @@ static bool take_text(struct parser *parser, const char *text)
     return is_there;
 }
 
-/* Returns whether a non-breaking space or a typographic mark begins here, as web pages have them. */
+/* Returns whether a non-breaking space or a typographic mark begins here, as web pages have
+ * them. */
 static bool is_typographic(const char *at)
 {
     return text_starts_with(at, "\xC2\xA0") || text_starts_with(at, "\xE2\x80");
@@ -210,7 +212,8 @@ static bool read_string(struct parser *parser)
 
 /* --- keys --- */
 
-/* Reads one part of a key, and returns its entry in this table, which can be new. Returns NULL after a mistake. */
+/* Reads one part of a key, and returns its entry in this table, which can be new. Returns NULL
+ * after a mistake. */
 static json_t *read_key_part(struct parser *parser, int64_t table)
 {
     skip_blanks(parser);
@@ -255,7 +258,8 @@ static void define_key(struct parser *parser, json_t *key, enum key_kind kind, c
     json_set(key, "offset", json_integer(start - parser->text));
 }
 
-/* Notes that the key or header at `start` contradicts the earlier definition of `key`. Returns whether to continue. */
+/* Notes that the key or header at `start` contradicts the earlier definition of `key`. Returns
+ * whether to continue. */
 static bool note_repetition(struct parser *parser, enum toml_verdict verdict, const json_t *key,
                             const char *start)
 {
@@ -269,8 +273,8 @@ static bool note_repetition(struct parser *parser, enum toml_verdict verdict, co
                         find_line(parser, parser->text + in_number(key, "offset")));
 }
 
-/* Reads a key with its dots, and returns the entry of its last part, or NULL after a mistake. The parts before that are defined
- * as `passed`. */
+/* Reads a key with its dots, and returns the entry of its last part, or NULL after a mistake. The
+ * parts before that are defined as `passed`. */
 static json_t *read_key(struct parser *parser, int64_t table, enum key_kind passed,
                         const char *start)
 {
@@ -426,7 +430,8 @@ static bool read_value(struct parser *parser, int64_t table)
 
 /* --- lines --- */
 
-/* Judges a header for a key that is already defined. go-toml 1 finds a repeated header only if it is spelled the same. */
+/* Judges a header for a key that is already defined. go-toml 1 finds a repeated header only if it
+ * is spelled the same. */
 static enum toml_verdict judge_repeated_header(const struct parser *parser, const json_t *key,
                                                enum key_kind kind, const char *start)
 {

@@ -37,7 +37,8 @@ static json_t *load_json(const char *home, const char *place)
     return info;
 }
 
-/* Reads the name and height from the upgrade-info.json at `place`. The height is 0 if there is no valid plan. */
+/* Reads the name and height from the upgrade-info.json at `place`. The height is 0 if there is no
+ * valid plan. */
 static struct height_plan read_plan(const char *home, const char *place)
 {
     struct height_plan plan = {.height = 0};
@@ -64,8 +65,8 @@ static const char *find_plan_flaw(const json_t *plan)
                : "its \"height\" must be a number above 0, without quotation marks";
 }
 
-/* Checks the file `name` of data/, which holds one plan or a list of them. One that is missing, empty
- * or has no keys asks for nothing. */
+/* Checks the file `name` of data/, which holds one plan or a list of them. One that is missing,
+ * empty or has no keys asks for nothing. */
 static bool check_plan_file(const struct cosmovisor *tree, const char *name, struct fault *fault)
 {
     char path[COSMOVISOR_PATH_MAX], error[INPUT_ERROR_MAX], *text;
@@ -163,7 +164,8 @@ void upgrade_info_read_info_field(const struct cosmovisor *tree, char *info, siz
     json_decref(object);
 }
 
-/* Writes `info` to the file `name` in the folder `place` of the home. Takes the reference to `info`. */
+/* Writes `info` to the file `name` in the folder `place` of the home. Takes the reference to
+ * `info`. */
 static bool write_json(const struct cosmovisor *tree, const char *place, const char *name,
                        json_t *info, struct fault *fault)
 {
@@ -180,8 +182,9 @@ static bool write_json(const struct cosmovisor *tree, const char *place, const c
     return good;
 }
 
-/* The present file must stay until its block is stored, because the new binary takes its store upgrades from it. The batch file keeps
- * only plans that are still to come, as cosmovisor does: there a past plan would block those after it. */
+/* The present file must stay until its block is stored, because the new binary takes its store
+ * upgrades from it. The batch file keeps only plans that are still to come, as cosmovisor does:
+ * there a past plan would block those after it. */
 void upgrade_info_advance_batch(const struct cosmovisor *tree, uint64_t stored)
 {
     json_t *list = load_json(tree->home, DATA "/" UPGRADE_INFO_BATCH_FILE), *next = NULL,

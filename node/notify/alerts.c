@@ -236,9 +236,9 @@ static bool compile_alert_filter(struct alerts *alerts, struct fault *fault)
     text += alerts->inverted;
     text += strspn(text, " ");
     if (strstr(text, "(?") || strstr(text, "\\d") || strstr(text, "\\D"))
-        return settings_refuse(
-            settings, SETTING_LIMITS_ALERTS, fault,
-            "(?...) and \\d are not supported here: write [0-9]; upper and lower case are the same");
+        return settings_refuse(settings, SETTING_LIMITS_ALERTS, fault,
+                               "(?...) and \\d are not supported here: write [0-9]; "
+                               "upper and lower case are the same");
     char *pattern = normalize_pattern(text);
     int wrong = regcomp(&alerts->pattern, pattern, REG_EXTENDED | REG_NOSUB | REG_ICASE);
     free(pattern);

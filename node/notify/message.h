@@ -70,8 +70,8 @@ struct concern {
     int64_t since_ms;    /* Unix time */
     int64_t listed_ms;   /* how long it has been in the list */
     int64_t due_ms;      /* Unix time: when the upgrade comes that it is about; 0: none */
-    char about
-        [MESSAGE_ABOUT_MAX]; /* tells one case of a kind from the next: message_is_same_case() */
+    /* tells one case of a kind from the next: message_is_same_case() */
+    char about[MESSAGE_ABOUT_MAX];
     char text[MESSAGE_TEXT_MAX];
     /* The command to run. It is never taken from the text, which can hold anyone's words. */
     struct shell_line remedy;
@@ -128,8 +128,8 @@ enum receiver_type {
     RECEIVER_TYPE_COUNT,
 };
 
-extern const char
-    *const receiver_type_names[RECEIVER_TYPE_COUNT + 1]; /* "pagerduty"; NULL ends them */
+/* "pagerduty"; NULL ends them */
+extern const char *const receiver_type_names[RECEIVER_TYPE_COUNT + 1];
 
 /* Returns the JSON request body for a service, which the caller frees. `to` is Telegram's chat or
  * PagerDuty's key. `type` must not be RECEIVER_COMMAND. */

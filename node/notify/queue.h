@@ -12,8 +12,8 @@
  *      answer was seen, it is sent again only to PagerDuty and Matrix, which know it by its id.
  *   N2 A receiver that fails gets its messages later, in order. The pauses grow from
  *      MESSAGE_RETRY_MS to MESSAGE_RETRY_MAX_MS, or are as long as it asks for. The queue holds
- *      MESSAGE_QUEUE_MAX, and the oldest makes room. A refused message is dropped only if the next one
- *      is accepted at once: until then the key or the URL might be wrong.
+ *      MESSAGE_QUEUE_MAX, and the oldest makes room. A refused message is dropped only if the next
+ *      one is accepted at once: until then the key or the URL might be wrong.
  *   N3 A concern that becomes more urgent is reported again, as the same case. One that becomes
  *      less urgent is not, nor is a further symptom of an outage that has been reported.
  *   N4 Every incident that is opened at PagerDuty is resolved. That of a single event, which has no

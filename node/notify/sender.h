@@ -16,7 +16,9 @@
 enum sender_outcome {
     SENDER_DELIVERED,
     SENDER_RETRY, /* retry later: the receiver is unreachable, busy, or denies access */
-    SENDER_REFUSED, /* the message is malformed or too long, or the key or URL is wrong; services answer all alike */
+    /* the message is malformed or too long, or the key or URL is wrong; services answer all
+     * alike */
+    SENDER_REFUSED,
 };
 
 struct sender_result {

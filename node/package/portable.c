@@ -1,8 +1,9 @@
 /* Linked into the portable program alone (portable.cmake), and run before main().
  *
- * A static program can still load libraries of its host: to look up names as nsswitch.conf says, and for what openssl.cnf asks for.
- * They belong to the host's C library, not to the one in here, and end the process. So names come from files and DNS, which are
- * built in, and OpenSSL reads no configuration.
+ * A static program can still load libraries of its host: to look up names as nsswitch.conf says,
+ * and for what openssl.cnf asks for. They belong to the host's C library, not to the one in here,
+ * and end the process. So names come from files and DNS, which are built in, and OpenSSL reads no
+ * configuration.
  */
 #include <nss.h>
 #include <openssl/crypto.h>

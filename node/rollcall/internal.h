@@ -57,8 +57,8 @@ struct probe {
     int64_t set_height;
 };
 
-/* Starts a look at the node; done() follows. Its votes are fetched only if its latest block is late,
- * or is `halt_block`. */
+/* Starts a look at the node; done() follows. Its votes are fetched only if its latest block is
+ * late, or is `halt_block`. */
 void probe_start_look(struct probe *probe, int64_t halt_block);
 /* Cancels a look in progress, and forgets all that the node has shown. */
 void probe_reset(struct probe *probe);
@@ -73,8 +73,8 @@ enum judgement {
     JUDGED_HALTED,
 };
 
-/* Judges one look. `was_halted` means that an earlier one, of any node, showed a halt after the same
- * block. */
+/* Judges one look. `was_halted` means that an earlier one, of any node, showed a halt after the
+ * same block. */
 enum judgement judge_look(const struct look *look, const struct rollcall_hints *hints,
                           bool was_halted);
 

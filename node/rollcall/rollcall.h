@@ -69,8 +69,8 @@ void rollcall_wait_until_settled(struct rollcall *rollcall);
 /* Returns the roll call as JSON.md describes it, or NULL if the chain is not known to have halted.
  * It is borrowed until the loop continues, and contains no null. `rollcall` can be NULL. */
 json_t *rollcall_get(const struct rollcall *rollcall);
-/* Returns why the votes for a block that is late cannot be read, while that is not yet known to be a
- * halt. Returns "" otherwise. */
+/* Returns why the votes for a block that is late cannot be read, while that is not yet known to be
+ * a halt. Returns "" otherwise. */
 const char *rollcall_explain_unreadable(const struct rollcall *rollcall);
 /* Returns how often that result has changed. `rollcall` can be NULL. */
 uint64_t rollcall_count_changes(const struct rollcall *rollcall);
@@ -81,7 +81,8 @@ int64_t rollcall_get_halt_ms(const struct rollcall *rollcall);
 
 /* Returns whether it has sums. */
 bool rollcall_is_counted(const json_t *report);
-/* Returns a new object with a report's sums and its first missing validators, for the view of many agents. */
+/* Returns a new object with a report's sums and its first missing validators, for the view of many
+ * agents. */
 json_t *rollcall_copy_sums(const json_t *report);
 /* Writes the sums and the first validators to call as clauses of a sentence, or "" if there are no
  * sums. Returns `text`. */

@@ -9,7 +9,8 @@
 #define SMALL ((size_t)4 << 20)
 /* For a value of QUERY_SIZE_MAX bytes. It leaves room to unpack that. */
 #define QUERY ((size_t)36 << 20)
-/* For a block of CometBFT's default 21 MB, or a piece of a genesis with its 16 MB. With the rest of the agent it stays below 100 MB. */
+/* For a block of CometBFT's default 21 MB, or a piece of a genesis with its 16 MB. With the rest of
+ * the agent it stays below 100 MB. */
 #define LARGE ((size_t)68 << 20)
 
 static const char *const logs[] = {"log", "info", NULL};
@@ -20,7 +21,8 @@ static const char *const votes_and_blocks[] = {
     "votes",      "txs", "locked_block", "valid_block", /* Sei's: */ "Votes", "LockedBlock",
     "ValidBlock", NULL};
 
-/* commit, validators and net_info grow with the network, and have the usual limit: that is enough for REPLY_MEMBERS_MAX validators. */
+/* commit, validators and net_info grow with the network, and have the usual limit: that is enough
+ * for REPLY_MEMBERS_MAX validators. */
 static const struct rpc_kind kinds[] = {
     {"status", NULL, {SMALL, NULL, NULL}},
     {"abci_info", NULL, {SMALL, NULL, NULL}},

@@ -9,7 +9,8 @@
 
 /* The messages are those of state/errors.go, rpc/core/env.go, rpc/core/tx.go and mempool/errors.go
  * of CometBFT 0.34.29, 0.37.18, 0.38.26, 0.40.0 and 1.0.1. From 0.39, mempool/app_mempool.go has
- * those for a mempool that the application keeps. Sei's are in rpc/coretypes/responses.go of sei-tendermint. */
+ * those for a mempool that the application keeps. Sei's are in rpc/coretypes/responses.go of
+ * sei-tendermint. */
 static const struct {
     const char *words;
     enum rpc_refusal means;

@@ -42,8 +42,8 @@ static bool read_position(const struct field *state, struct reply_consensus *out
     return true;
 }
 
-/* Parses the first twelve of the hex digits that start at *text and end at a blank or a brace, and moves past
- * them. */
+/* Parses the first twelve of the hex digits that start at *text and end at a blank or a brace, and
+ * moves past them. */
 static bool take_fingerprint(const char **text, uint8_t bytes[REPLY_FINGERPRINT_SIZE])
 {
     const char *start = *text;

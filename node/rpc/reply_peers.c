@@ -1,5 +1,6 @@
-/* Reads peers' ids and heights (reply_peers.h), and the answer to `net_info` (reply.h). CometBFT lists its links as `peers`. Sei lists addresses
- * that it knows there, and has its links in `peer_connections`, each with a state such as "dialing" or "ready,connected". */
+/* Reads peers' ids and heights (reply_peers.h), and the answer to `net_info` (reply.h). CometBFT
+ * lists its links as `peers`. Sei lists addresses that it knows there, and has its links in
+ * `peer_connections`, each with a state such as "dialing" or "ready,connected". */
 #include "node/rpc/reply_peers.h"
 
 #include <stdio.h>
@@ -10,7 +11,8 @@
 #include "proto/base/encoding.h"
 #include "proto/base/input.h"
 
-/* Decodes base 58 into exactly `size` bytes, with zeros in front. Returns false for other characters, or a larger number. */
+/* Decodes base 58 into exactly `size` bytes, with zeros in front. Returns false for other
+ * characters, or a larger number. */
 static bool decode_base58(const char *text, uint8_t *bytes, size_t size)
 {
     static const char digits[] = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
@@ -33,7 +35,8 @@ static bool decode_base58(const char *text, uint8_t *bytes, size_t size)
 /* Replaces libp2p's id of an ed25519 key with CometBFT's id of that key. Any other text stays. */
 static void convert_libp2p_id(struct peer_id *id)
 {
-    /* An identity multihash of 36 bytes, which hold the protobuf of a key of type 1 with 32 bytes. */
+    /* An identity multihash of 36 bytes, which hold the protobuf of a key of type 1 with 32
+     * bytes. */
     static const uint8_t header[] = {0x00, 0x24, 0x08, 0x01, 0x12, 0x20};
     uint8_t bytes[sizeof header + ED25519_KEY_SIZE], address[ADDRESS_SIZE];
     if (!decode_base58(id->text, bytes, sizeof bytes) || memcmp(bytes, header, sizeof header) != 0)

@@ -13,10 +13,12 @@ struct peer_id {
     char text[64];
 };
 
-/* Returns the node id in a peer's address or id, as `/status` spells it. It is "" if the text has no id. */
+/* Returns the node id in a peer's address or id, as `/status` spells it. It is "" if the text has
+ * no id. */
 struct peer_id reply_parse_peer_id(const char *address);
 
-/* Returns the height on which a peer in an answer to `dump_consensus_state` works, or 0 if it has reported none. */
+/* Returns the height on which a peer in an answer to `dump_consensus_state` works, or 0 if it has
+ * reported none. */
 uint64_t reply_read_peer_height(const json_t *peer);
 
 #endif

@@ -10,8 +10,8 @@
 #define STRING_BYTES 80
 #define NAME_BYTES 24 /* more for a member of an object */
 #define KEPT_BYTES 2  /* for each byte: in the text, and in the tree */
-#define NUMBER_BYTES                                                                               \
-    3 /* for each digit: in the text, and in the parser's buffer while that grows */
+/* for each digit: in the text, and in the parser's buffer while that grows */
+#define NUMBER_BYTES 3
 #define MAPPED_BYTES 16000 /* a string of this length gets whole pages (node/base/lean.c) */
 #define PAGE_BYTES 4096
 
@@ -26,8 +26,8 @@ static bool is_listed(const struct sieve *sieve, const char *const *names)
 
 /* --- within a string --- */
 
-/* Returns whether a string can end before this byte: it is no part of an escape, and begins a character. A backslash could begin the second
- * half of a surrogate pair. */
+/* Returns whether a string can end before this byte: it is no part of an escape, and begins a
+ * character. A backslash could begin the second half of a surrogate pair. */
 static bool can_cut_before(const struct sieve *sieve, char byte)
 {
     return !sieve->is_after_backslash && sieve->digits_left == 0 && byte != '\\' &&
@@ -73,7 +73,8 @@ static bool take_string_byte(struct sieve *sieve, char byte)
     return true;
 }
 
-/* Returns how many of the next bytes are the plain inside of a string that is kept whole. Most of a large reply is that. */
+/* Returns how many of the next bytes are the plain inside of a string that is kept whole. Most of a
+ * large reply is that. */
 static size_t measure_plain_run(const struct sieve *sieve, const char *bytes, size_t size)
 {
     if (!sieve->is_in_string || sieve->is_after_backslash || sieve->fate == SIEVE_CUT ||
@@ -87,7 +88,8 @@ static size_t measure_plain_run(const struct sieve *sieve, const char *bytes, si
 
 /* --- between strings --- */
 
-/* Takes one byte of a list or object that is emptied. Returns whether it is kept, as only its last one is. */
+/* Takes one byte of a list or object that is emptied. Returns whether it is kept, as only its last
+ * one is. */
 static bool take_emptied_byte(struct sieve *sieve, char byte)
 {
     if (byte == '"')

@@ -1,10 +1,12 @@
-/* Measures a JSON reply while it arrives, and leaves out what nobody reads, so that no reply can take more memory than its kind needs.
+/* Measures a JSON reply while it arrives, and leaves out what nobody reads, so that no reply can
+ * take more memory than its kind needs.
  *
  *     {"code":0,"log":"a long story ...","events":[{...},{...}]}   -->   {"code":0,"log":"a long st","events":[]}
  *
- * The size of a text says little about its tree: "{}," takes 80 times its length. So the sieve adds up what the text that it keeps, the
- * tree and the parser's buffer will take, and refuses the reply as soon as that passes the limit. It errs on the high side. It does not
- * check the syntax; the parser does, of what is kept.
+ * The size of a text says little about its tree: "{}," takes 80 times its length. So the sieve adds
+ * up what the text that it keeps, the tree and the parser's buffer will take, and refuses the reply
+ * as soon as that passes the limit. It errs on the high side. It does not check the syntax; the
+ * parser does, of what is kept.
  */
 #ifndef STAGGER_NODE_RPC_SIEVE_H
 #define STAGGER_NODE_RPC_SIEVE_H
@@ -17,7 +19,8 @@
 #define SIEVE_NAME_MAX 32
 #define SIEVE_CUT_BYTES 2048
 
-/* What one kind of reply can take. Both lists end with NULL, can be NULL, and match members at any depth. */
+/* What one kind of reply can take. Both lists end with NULL, can be NULL, and match members at any
+ * depth. */
 struct sieve_limit {
     size_t memory_max;          /* bytes */
     const char *const *emptied; /* lists and objects that lose their contents */
@@ -40,7 +43,8 @@ struct sieve {
     char name[SIEVE_NAME_MAX]; /* its beginning */
 };
 
-/* Takes the next `size` bytes of a reply, and copies those that are kept to `out`, which has room for all, or is NULL. Returns their number. */
+/* Takes the next `size` bytes of a reply, and copies those that are kept to `out`, which has room
+ * for all, or is NULL. Returns their number. */
 size_t sieve_pass(struct sieve *sieve, const char *bytes, size_t size, char *out);
 
 /* Checks that what has passed so far is within the limit. */

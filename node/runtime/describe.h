@@ -1,5 +1,5 @@
-/* Says what the runtime would do for a step, with the operator's hooks and commands, and does none of
- * it. Each action is a JSON object, as JSON.md describes the `steps` of a dry run. */
+/* Says what the runtime would do for a step, with the operator's hooks and commands, and does none
+ * of it. Each action is a JSON object, as JSON.md describes the `steps` of a dry run. */
 #ifndef STAGGER_NODE_RUNTIME_DESCRIBE_H
 #define STAGGER_NODE_RUNTIME_DESCRIBE_H
 

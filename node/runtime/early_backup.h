@@ -1,4 +1,5 @@
-/* Starts the next backup while the node still runs, to shorten the time for which others wait while it is down.
+/* Starts the next backup while the node still runs, to shorten the time for which others wait while
+ * it is down.
  *
  *     some blocks before   early_backup_start() --> thread: backup_ahead()
  *     a patch waits        early_backup_start_for_patch(), the same with hard links alone

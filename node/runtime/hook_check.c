@@ -101,7 +101,8 @@ static bool is_in_use(const struct settings *settings, enum setting setting)
 
 bool hook_check_all_commands(const struct settings *settings, struct fault *fault)
 {
-    /* In the order of a turn. The agent itself installs a version in the tree before post_reinit. */
+    /* In the order of a turn. The agent itself installs a version in the tree before
+     * post_reinit. */
     static const struct {
         enum setting setting;
         bool can_install, follows_switch;

@@ -18,8 +18,8 @@
 
 static const struct sudo_finding nothing = {SUDO_NONE, NULL};
 
-/* Returns the name if this word is sudo or its like. A stand-in of that name, as in some containers,
- * gains no privileges and is not counted. */
+/* Returns the name if this word is sudo or its like. A stand-in of that name, as in some
+ * containers, gains no privileges and is not counted. */
 static const char *recognise_sudo(const char *word)
 {
     static const char *const names[] = {"sudo", "doas", "pkexec"};
@@ -62,8 +62,8 @@ static bool is_one_of(const char *word, const char *const list[])
     return *list != NULL;
 }
 
-/* Judges shell text, which is overwritten. A use is certain only in a plain list of commands: as the
- * last one, whose status is the script's, or on its own after `set -e`. */
+/* Judges shell text, which is overwritten. A use is certain only in a plain list of commands: as
+ * the last one, whose status is the script's, or on its own after `set -e`. */
 static struct sudo_finding judge_shell_text(char *text)
 {
     static const char *const branches[] = {"if",   "case",   "while", "until", "for",   "function",

@@ -21,7 +21,8 @@ const struct hooks runtime_step_hooks[] = {
 const struct hooks runtime_export_hooks = {"export", SETTING_HOOKS_PRE_EXPORT,
                                            SETTING_HOOKS_POST_EXPORT};
 
-/* Reports a line of the command's output as progress, and remembers it as the likely reason for a failure. */
+/* Reports a line of the command's output as progress, and remembers it as the likely reason for a
+ * failure. */
 static void on_run_line(void *owner, const char *text)
 {
     struct run *run = owner;
@@ -97,8 +98,8 @@ static void build_run_environment(const struct runtime *runtime, const struct ru
     hook_variables_add_turn(variables, runtime->config.facts,
                             back ? runtime_step_hooks[STEP_RESTORE].name : step->name, hook,
                             choose_target(runtime, job, *hook), runtime->previous);
-    if (job && (job->upgrade ||
-                job->is_switch)) /* a plan with a height keeps its name, which is its folder's */
+    /* a plan with a height keeps its name, which is its folder's */
+    if (job && (job->upgrade || job->is_switch))
         hook_variables_escape(variables, "STAGGER_TURN_TARGET");
     if (runtime_traits(runtime)->keeps_tree)
         hook_variables_escape(variables, "STAGGER_TURN_PREVIOUS");
@@ -109,7 +110,8 @@ static void build_run_environment(const struct runtime *runtime, const struct ru
                            settings_text(settings, SETTING_DOCKER_SOCKET));
 }
 
-/* Returns how long a hook or command can run. A rollback and a start between steps do not wait long for their hooks. */
+/* Returns how long a hook or command can run. A rollback and a start between steps do not wait long
+ * for their hooks. */
 static int64_t choose_timeout_ms(const struct run *run)
 {
     const struct runtime *runtime = run->runtime;

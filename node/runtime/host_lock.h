@@ -1,4 +1,5 @@
-/* Provides the lock that lets only one stagger on a host work on a node at a time. Commands that people run by hand can share it.
+/* Provides the lock that lets only one stagger on a host work on a node at a time. Commands that
+ * people run by hand can share it.
  *
  *     this agent's turn   host_lock_take(), then its steps, then host_lock_release() when the
  *                         node is up again
@@ -6,9 +7,10 @@
  *     `stagger backup`    host_lock_share() fails likewise, so it refuses. In a maintenance the
  *                         agent shares the lock, and it works
  *
- * The lock is on the home (node/base/lock.h). So it does not depend on the agent's folder or driver, is visible through a container's
- * mounts, needs no write access, and ends with its holder. An agent also checks it before it restarts a node, which might be down for
- * someone's work. If the home is unknown or unreadable, no holder is seen; `stagger run --check-config` reports that. */
+ * The lock is on the home (node/base/lock.h). So it does not depend on the agent's folder or
+ * driver, is visible through a container's mounts, needs no write access, and ends with its holder.
+ * An agent also checks it before it restarts a node, which might be down for someone's work. If the
+ * home is unknown or unreadable, no holder is seen; `stagger run --check-config` reports that. */
 #ifndef STAGGER_NODE_RUNTIME_HOST_LOCK_H
 #define STAGGER_NODE_RUNTIME_HOST_LOCK_H
 
@@ -27,7 +29,8 @@ struct host_lock {
  * holder. Both arguments can be NULL. */
 struct host_lock host_lock_prepare(const char *home, const char *agent_dir);
 
-/* Takes the lock exclusively; it can be ours already. Returns false if another process holds or shares it. */
+/* Takes the lock exclusively; it can be ours already. Returns false if another process holds or
+ * shares it. */
 bool host_lock_take(struct host_lock *host_lock);
 /* Takes the lock shared, for maintenance and for commands that an operator runs. Returns false if
  * another process holds it exclusively. */

@@ -96,11 +96,12 @@ static inline bool runtime_step_starts(enum coord_step_kind step)
 /* Ends the step. Its owner is told in the loop's next round. */
 void runtime_end_step(struct runtime *runtime, bool ok, const char *text);
 
-/* Returns whether this hook is set, and is to run. A START that is asked for again while the node runs has none. */
+/* Returns whether this hook is set, and is to run. A START that is asked for again while the node
+ * runs has none. */
 bool runtime_has_hook(const struct runtime *runtime, enum setting setting);
 
-/* Takes the host's lock, and asks the start gate if `asks`. Returns false if the step has ended, or waits in the phase `waiting`.
- * While it waits for people, they can work on the node's data. */
+/* Takes the host's lock, and asks the start gate if `asks`. Returns false if the step has ended, or
+ * waits in the phase `waiting`. While it waits for people, they can work on the node's data. */
 bool runtime_pass_gate(struct runtime *runtime, enum phase waiting, bool asks);
 
 /* Makes the three durable, and then takes them. Returns false if the journal cannot be written. */
@@ -109,7 +110,8 @@ MUST_CHECK bool runtime_save_note(struct runtime *runtime, const char *target, c
 /* Takes them from the note of an earlier agent. */
 void runtime_read_note(struct runtime *runtime, const char *line);
 
-/* Runs command.stop next to an installation or its hook, which is not interrupted. Does nothing while an earlier one is running. */
+/* Runs command.stop next to an installation or its hook, which is not interrupted. Does nothing
+ * while an earlier one is running. */
 void runtime_run_stop_during_step(struct runtime *runtime);
 
 #endif

@@ -1,4 +1,5 @@
-/* Encodes and decodes the line of blank-separated words that node/runtime/runtime.c saves in the journal.
+/* Encodes and decodes the line of blank-separated words that node/runtime/runtime.c saves in the
+ * journal.
  *
  *     process v2%20beta v1 data-backup-2026-12-18T150402Z        "-" stands for an empty word
  */
@@ -13,7 +14,8 @@
  * in the agent's journal file, and returns `out`. An empty word becomes "-". */
 const char *journal_note_encode_word(const char *word, char out[RUNTIME_TARGET_MAX]);
 
-/* Decodes the first word of the line into `out`; "" if it is empty or too long. Returns where the next word begins. */
+/* Decodes the first word of the line into `out`; "" if it is empty or too long. Returns where the
+ * next word begins. */
 const char *journal_note_decode_word(const char *line, char *out, size_t room);
 
 #endif

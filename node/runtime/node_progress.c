@@ -18,7 +18,8 @@
 #define SHARE 20 /* a node that merely waits uses less than this part of a processor */
 #define PATH_ROOM 4096
 
-/* Returns the CPU ticks of all processes in the session of `pid`, since the node can be a child of a script or of cosmovisor. */
+/* Returns the CPU ticks of all processes in the session of `pid`, since the node can be a child of
+ * a script or of cosmovisor. */
 static uint64_t sum_session_ticks(int pid)
 {
     long session = pid > 0 ? getsid(pid) : -1;
@@ -34,7 +35,8 @@ static uint64_t sum_session_ticks(int pid)
     return all;
 }
 
-/* Returns the latest time that changed() gives for the folder's entries with this extension; 0 if there are none. */
+/* Returns the latest time that changed() gives for the folder's entries with this extension; 0 if
+ * there are none. */
 static int64_t find_latest_change(const char *folder, const char *ending,
                                   int64_t (*changed)(const char *))
 {
@@ -83,7 +85,8 @@ bool node_progress_has_locked_databases(const char *home)
     return node_progress_find_lock_holder(home) > 0;
 }
 
-/* Returns the CPU ticks of the process that has locked the databases. It counts alone, since it might share its session with anything. */
+/* Returns the CPU ticks of the process that has locked the databases. It counts alone, since it
+ * might share its session with anything. */
 static uint64_t read_lock_holder_ticks(const char *home)
 {
     char path[64];

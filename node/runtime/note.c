@@ -25,7 +25,8 @@ bool runtime_save_note(struct runtime *runtime, const char *target, const char *
     return true;
 }
 
-/* What another driver kept says nothing about this one's installation, but the target remains what was wished. */
+/* What another driver kept says nothing about this one's installation, but the target remains what
+ * was wished. */
 void runtime_read_note(struct runtime *runtime, const char *line)
 {
     char name[16];

@@ -1,4 +1,5 @@
-/* Keeps what the previous version needs in order to return, and puts it back: its data, its settings and its folder.
+/* Keeps what the previous version needs in order to return, and puts it back: its data, its
+ * settings and its folder.
  *
  *     while it runs, and none is on trial   its folder is copied (version_copy.h)
  *     some blocks before a change           what can be copied of the data while the node runs (early_backup.h)
@@ -6,9 +7,10 @@
  *     START that has gone well              older backups are removed
  *     RESTORE                               driver stops the node --> all three return as one change (restore.h) --> driver
  *
- * This needs the node's home. If the data cannot be copied, nothing is installed; if they cannot be put back, nothing is started. The
- * backup's name is noted for the agent that continues after a crash: in the journal, or in the record where the driver has a word
- * there. The settings are in DIR/previous-settings.
+ * This needs the node's home. If the data cannot be copied, nothing is installed; if they cannot be
+ * put back, nothing is started. The backup's name is noted for the agent that continues after a
+ * crash: in the journal, or in the record where the driver has a word there. The settings are in
+ * DIR/previous-settings.
  */
 #ifndef STAGGER_NODE_RUNTIME_ROLLBACK_H
 #define STAGGER_NODE_RUNTIME_ROLLBACK_H
@@ -22,8 +24,8 @@ struct rollback;
 struct rollback *rollback_create(struct runtime *runtime);
 void rollback_destroy(struct rollback **rollback);
 
-/* Checks that a backup can be made if installing the runtime's checked target needs one, then lets the driver check the
- * target. The result goes to runtime_checked(). */
+/* Checks that a backup can be made if installing the runtime's checked target needs one, then lets
+ * the driver check the target. The result goes to runtime_checked(). */
 void rollback_check(struct rollback *rollback);
 
 /* Begins a step of the driver, such as stop or install. If it changes the version, this first stops
@@ -37,7 +39,8 @@ void rollback_step(struct rollback *rollback, const struct runtime_job *job);
  * to remove old backups. */
 bool rollback_ended(struct rollback *rollback, bool ok, char *text, size_t room);
 
-/* Syncs what other programs have written in a step that changes the version. Call it after the step's hooks, before it is recorded as done. */
+/* Syncs what other programs have written in a step that changes the version. Call it after the
+ * step's hooks, before it is recorded as done. */
 void rollback_sync_step(const struct rollback *rollback, enum coord_step_kind step);
 
 /* Cancels a backup in progress, and ends its step as failed. A restore continues. */

@@ -317,7 +317,8 @@ bool services_may_reboot_host(const struct settings *settings)
     return settings_given(settings, SETTING_AGENT_REBOOT_REQUIRED);
 }
 
-/* Reports why the host was not rebooted, and ends the step as successful so that the node starts again. */
+/* Reports why the host was not rebooted, and ends the step as successful so that the node starts
+ * again. */
 static void give_up_reboot(struct services *services, const char *why)
 {
     report_message(services, false,

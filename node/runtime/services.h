@@ -1,5 +1,5 @@
-/* Installs what a plan lists in addition to the node: Docker Compose services, units and scripts. They are installed in the turn that
- * changes the node, and rolled back with it.
+/* Installs what a plan lists in addition to the node: Docker Compose services, units and scripts.
+ * They are installed in the turn that changes the node, and rolled back with it.
  *
  *     services_plan()   what is wanted of each, and how --> FILE
  *     STOP              a turn begins: what earlier ones have installed stays, whatever becomes of this one; unless the version of the
@@ -8,12 +8,15 @@
  *     RESTORE           each that this turn has touched: its command, with the values of before
  *     REINIT of the program before an upgrade      each that the upgrade has touched, in whichever turn
  *
- * A command is the operator's, and is told by variables what it is to install: STAGGER_RESOURCE_ID, _URL, _VERSION, _CHECKSUM, and
- * _PREVIOUS, the version that it replaces. For "container NAME" it is ours (compose.h).
+ * A command is the operator's, and is told by variables what it is to install: STAGGER_RESOURCE_ID,
+ * _URL, _VERSION, _CHECKSUM, and _PREVIOUS, the version that it replaces. For "container NAME" it
+ * is ours (compose.h).
  *
- *   S1 what is about to be changed is saved in FILE first: after a crash the agent does it again, or puts it back.
- *   S2 what fails in a turn fails its step. On the way back, and where the whole chain waits for the node, it is reported, and the node continues;
- *      there all of them together have two minutes.
+ *   S1 what is about to be changed is saved in FILE first: after a crash the agent does it again,
+ *      or puts it back.
+ *   S2 what fails in a turn fails its step. On the way back, and where the whole chain waits for
+ *      the node, it is reported, and the node continues; there all of them together have two
+ *      minutes.
  *   S3 a plan reboots the host only in a turn, and not twice.
  */
 #ifndef STAGGER_NODE_SERVICES_H
@@ -64,7 +67,8 @@ void services_destroy(struct services **services); /* a command keeps running */
  * record, it saves it and restarts the checks. It does nothing during a step, so call it
  * repeatedly. */
 void services_plan(struct services *services, const struct services_plan *plan);
-/* Checks that each service could be installed, and pulls images. Call it periodically while a plan is scheduled. */
+/* Checks that each service could be installed, and pulls images. Call it periodically while a plan
+ * is scheduled. */
 void services_check_installable(struct services *services);
 
 /* Installs the plan's services one after another in a step that installs the plan's version, or
@@ -89,8 +93,8 @@ bool services_are_pulling_images(const struct services *services);
 /* Returns why the plan's services cannot be installed yet: the error of the first one that has
  * failed, or that images are being pulled; "" if nothing prevents it. The text is borrowed. */
 const char *services_find_obstacle(const struct services *services);
-/* Returns whether the plan still requires a reboot, and writes what the agent will do or the operator has to do. Sets *now if the
- * operator has to reboot now. */
+/* Returns whether the plan still requires a reboot, and writes what the agent will do or the
+ * operator has to do. Sets *now if the operator has to reboot now. */
 MUST_CHECK bool services_describe_pending_reboot(const struct services *services,
                                                  char text[FAULT_MAX], bool *now);
 
@@ -100,7 +104,8 @@ json_t *services_json(const struct services *services);
 
 /* Returns whether the operator lets the agent reboot this host: agent.reboot_required is set. */
 bool services_may_reboot_host(const struct settings *settings);
-/* Checks that a service's install method can be run: an executable file, or `docker` for "container NAME". */
+/* Checks that a service's install method can be run: an executable file, or `docker` for "container
+ * NAME". */
 MUST_CHECK bool services_check_install_method(const char *way, struct fault *fault);
 
 #endif

@@ -1,8 +1,11 @@
-/* Notices when the operator changes the remote signer's line in config.toml while a version is on trial.
+/* Notices when the operator changes the remote signer's line in config.toml while a version is on
+ * trial.
  *
- * A rollback returns the signer of the saved settings if the present line is empty, because a version that writes config.toml from its
- * template empties it, and the node would then sign with an old key file. A version does that as it starts. So a change counts as the
- * operator's only if the same process has taken blocks before it and still runs after it. It is then made in the saved settings too.
+ * A rollback returns the signer of the saved settings if the present line is empty, because a
+ * version that writes config.toml from its template empties it, and the node would then sign with
+ * an old key file. A version does that as it starts. So a change counts as the operator's only if
+ * the same process has taken blocks before it and still runs after it. It is then made in the saved
+ * settings too.
  */
 #ifndef STAGGER_NODE_RUNTIME_SIGNER_WATCH_H
 #define STAGGER_NODE_RUNTIME_SIGNER_WATCH_H
@@ -26,7 +29,8 @@ struct signer_watch {
     char signer[PATH_MAX];
 };
 
-/* Compares the signer in the home with the one of the previous call, and returns whether the operator has changed it since. */
+/* Compares the signer in the home with the one of the previous call, and returns whether the
+ * operator has changed it since. */
 bool signer_watch_sees_change(struct signer_watch *watch, const char *home,
                               struct signer_sight now);
 

@@ -1,5 +1,6 @@
-/* Takes every start of the node through the start gate, hooks.pre_start, and the gate again. A START has run that hook
- * when its driver is asked. A RESTORE, and a driver that starts the node between steps, get it here. */
+/* Takes every start of the node through the start gate, hooks.pre_start, and the gate again. A
+ * START has run that hook when its driver is asked. A RESTORE, and a driver that starts the node
+ * between steps, get it here. */
 #include <assert.h>
 
 #include "node/base/wake.h"
@@ -31,7 +32,8 @@ static bool can_hook_lift(const struct runtime *runtime, enum start_answer answe
            runtime_has_hook(runtime, SETTING_HOOKS_PRE_START);
 }
 
-/* Returns whether pre_start has yet to run for a start that no START makes: a RESTORE's, or the driver's own. */
+/* Returns whether pre_start has yet to run for a start that no START makes: a RESTORE's, or the
+ * driver's own. */
 static bool is_pre_start_due(const struct runtime *runtime)
 {
     bool is_due = runtime->pre_start == PRE_START_DUE || runtime->pre_start == PRE_START_USED;
@@ -85,7 +87,8 @@ static void on_own_hook_ended(void *owner, bool ok, const char *text)
     runtime_ask_gate_again(runtime);
 }
 
-/* Runs hooks.pre_start or hooks.post_start for a start that the driver makes between steps. A failure is only reported. */
+/* Runs hooks.pre_start or hooks.post_start for a start that the driver makes between steps. A
+ * failure is only reported. */
 static void run_own_hook(struct runtime *runtime, enum setting hook)
 {
     const struct runtime_job job = {.step = STEP_START, .target = ""};

@@ -14,13 +14,13 @@ static const char *const sentences[] = {
     [START_NOT_IN_MAINTENANCE] = "it is stopped for maintenance",
     [START_NOT_WHILE_HELD] = "another stagger is working on it",
     [START_NOT_ON_DATA_IN_USE] =
-        "a node that this agent has not started is using its databases: stop that one, and whatever "
-        "starts it",
+        "a node that this agent has not started is using its databases: stop that one, "
+        "and whatever starts it",
     [START_NOT_ON_A_MIXTURE] = "the previous version has not returned yet",
     [START_NOT_BELOW_HALT] =
         "its signing state is lower than when the chain halted, so it could sign a height twice",
-    [START_NOT_BELOW_COPY] =
-        "its signing state is lower than it was, as after a snapshot, so it could sign a height twice",
+    [START_NOT_BELOW_COPY] = "its signing state is lower than it was, as after a snapshot, "
+                             "so it could sign a height twice",
     [START_NOT_YET] = "it would exit, because of its double_sign_check_height",
     [START_NOT_AS_SECOND_SIGNER] = "its key has signed on a different host",
     [START_NOT_BEFORE_EVIDENCE] = "other nodes are asked whether its key signs on a different host",

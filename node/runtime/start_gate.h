@@ -1,5 +1,5 @@
-/* Gathers what the runtime knows about a start of the node, has the agent add its part, and asks start_decide() (coord/start.h). Nothing in
- * node/runtime starts a node without this. */
+/* Gathers what the runtime knows about a start of the node, has the agent add its part, and asks
+ * start_decide() (coord/start.h). Nothing in node/runtime starts a node without this. */
 #ifndef STAGGER_NODE_RUNTIME_START_GATE_H
 #define STAGGER_NODE_RUNTIME_START_GATE_H
 

@@ -27,8 +27,8 @@ static json_t *make_digest(const char *text)
     return json_hex(hash, DIGEST_BYTES);
 }
 
-/* Appends a URL to a list. If it has a password or a key, a digest replaces its path, so that two URLs of one host still differ.
- * Returns whether it has. */
+/* Appends a URL to a list. If it has a password or a key, a digest replaces its path, so that two
+ * URLs of one host still differ. Returns whether it has. */
 static bool append_url(char list[STAND_IN_MAX], const char *url)
 {
     char shown[STAND_IN_MAX];
@@ -46,7 +46,8 @@ static bool append_url(char list[STAND_IN_MAX], const char *url)
     return has_secret;
 }
 
-/* Returns whether a value can hold a secret, and then writes a valid one that does not. A flag holds none, as every user can see it. */
+/* Returns whether a value can hold a secret, and then writes a valid one that does not. A flag
+ * holds none, as every user can see it. */
 static bool write_stand_in(const struct setting_row *row, const struct setting_value *value,
                            char stand_in[STAND_IN_MAX])
 {

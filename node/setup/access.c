@@ -8,7 +8,8 @@
 
 #include "node/base/disk.h"
 
-/* In a tree of files, host_resolve_path() has followed the links, so their owners are looked at one by one. */
+/* In a tree of files, host_resolve_path() has followed the links, so their owners are looked at one
+ * by one. */
 struct rights_owner access_find_controller(const struct host *host, const char *path)
 {
     char part[HOST_PATH_MAX], folder[HOST_PATH_MAX], whole[2 * HOST_PATH_MAX];
@@ -26,8 +27,8 @@ struct rights_owner access_find_controller(const struct host *host, const char *
     }
     host_resolve_path(host, path, whole);
     struct rights_owner user = rights_find_controller(whole);
-    user.is_shut_out =
-        false; /* it would get root's right to read; try_anchor_at_folder() needs less */
+    /* it would get root's right to read; try_anchor_at_folder() needs less */
+    user.is_shut_out = false;
     return user;
 }
 

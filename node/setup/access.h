@@ -1,10 +1,11 @@
-/* Lets `stagger setup`, which is root, open a file of the host with the rights of the user who decides what the path leads to
- * (node/base/rights.h), or of the user who has named the path (host.reader).
+/* Lets `stagger setup`, which is root, open a file of the host with the rights of the user who
+ * decides what the path leads to (node/base/rights.h), or of the user who has named the path
+ * (host.reader).
  *
  *     ACCESS_ENTER(resolved, host, path);       to the end of the block this thread is that user, and resolved.path is what to open
  *
- * The user's folder can lie below one that the user cannot enter here, as in an image or a volume of Docker. The path then starts at a
- * descriptor of that folder.
+ * The user's folder can lie below one that the user cannot enter here, as in an image or a volume
+ * of Docker. The path then starts at a descriptor of that folder.
  */
 #ifndef STAGGER_NODE_SETUP_ACCESS_H
 #define STAGGER_NODE_SETUP_ACCESS_H

@@ -86,7 +86,8 @@ static bool fits_new_driver(const struct answers *answers, enum setting setting)
            driver->takes_image == runtime_driver(answers->before)->takes_image;
 }
 
-/* Returns whether the old configuration is for the node that was found, whatever has run it then. */
+/* Returns whether the old configuration is for the node that was found, whatever has run it
+ * then. */
 static bool is_for_found_node(const struct answers *answers)
 {
     const struct settings *before = answers->before;

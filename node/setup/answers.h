@@ -4,7 +4,8 @@
  *     found  <  the configuration that is there  <  STAGGER_SECTION_KEY  <  --flag
  *
  * The old one's node settings count only for the same node: not if its unit, container or home is
- * missing, or a different node was chosen. The chain's id and kind are those that the node's RPC tells.
+ * missing, or a different node was chosen. The chain's id and kind are those that the node's RPC
+ * tells.
  */
 #ifndef STAGGER_NODE_SETUP_ANSWERS_H
 #define STAGGER_NODE_SETUP_ANSWERS_H

@@ -78,14 +78,18 @@ static bool podman_updates(const struct host *host)
 
 const struct auto_updater auto_updaters[] = {
     {"unattended-upgrades reboots this host", apt_reboots, false,
-     "echo 'Unattended-Upgrade::Automatic-Reboot \"false\";' | sudo tee /etc/apt/apt.conf.d/zz-stagger",
-     "; `sudo stagger setup --reboot-required /run/reboot-required` has the agent do it in its turn"},
+     "echo 'Unattended-Upgrade::Automatic-Reboot \"false\";' | sudo tee "
+     "/etc/apt/apt.conf.d/zz-stagger",
+     "; `sudo stagger setup --reboot-required /run/reboot-required` has the agent "
+     "do it in its turn"},
     {"dnf-automatic reboots this host", dnf_reboots, false,
      "sudo sed -i 's/^reboot *=.*/reboot = never/' " DNF, ""},
     {"zincati reboots this host for updates", coreos_reboots, false,
-     "sudo mkdir -p /etc/zincati/config.d && printf '%s\\n' '[updates]' 'strategy = \"fleet_lock\"' '[updates.fleet_lock]' 'base_url = \"http://127.0.0.1:26680/\"' | "
-     "sudo tee /etc/zincati/config.d/95-stagger.toml && sudo systemctl restart zincati",
-     "; `sudo stagger setup --web-listen 127.0.0.1:26680 --web-fleet-lock local` has the agent answer it in its turn"},
+     "sudo mkdir -p /etc/zincati/config.d && printf '%s\\n' '[updates]' 'strategy = "
+     "\"fleet_lock\"' '[updates.fleet_lock]' 'base_url = \"http://127.0.0.1:26680/\"' | sudo tee "
+     "/etc/zincati/config.d/95-stagger.toml && sudo systemctl restart zincati",
+     "; `sudo stagger setup --web-listen 127.0.0.1:26680 --web-fleet-lock local` has the agent "
+     "answer it in its turn"},
     {"podman-auto-update restarts containers for new images", podman_updates, true,
      "sudo systemctl disable --now podman-auto-update.timer", ""},
     {0}};

@@ -14,15 +14,17 @@ enum need {
     NEEDS_NAMESPACES, /* and mounts in them */
 };
 
-/* The filter lists what is refused: a list of what is allowed would refuse every call that the host's systemd is too old to know, such as
- * those of Landlock. The capabilities that remain give nothing, but a binary that is marked with one (ping) does not start without it. */
+/* The filter lists what is refused: a list of what is allowed would refuse every call that the
+ * host's systemd is too old to know, such as those of Landlock. The capabilities that remain give
+ * nothing, but a binary that is marked with one (ping) does not start without it. */
 static const struct {
     const char *line;
     enum need unless;
 } confinement[] = {
     {"CapabilityBoundingSet=CAP_NET_BIND_SERVICE CAP_NET_RAW CAP_IPC_LOCK", NEEDS_NOTHING},
     {"RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK", NEEDS_NOTHING},
-    {"SystemCallFilter=~@clock @cpu-emulation @debug @module @obsolete @raw-io @reboot @swap bpf userfaultfd",
+    {"SystemCallFilter=~@clock @cpu-emulation @debug @module @obsolete @raw-io @reboot "
+     "@swap bpf userfaultfd",
      NEEDS_NOTHING},
     {"SystemCallFilter=~@mount", NEEDS_NAMESPACES},
     {"SystemCallErrorNumber=EPERM", NEEDS_NOTHING},

@@ -1,8 +1,10 @@
-/* Chooses the systemd restrictions for a new installation's service, beyond stagger.service. The lines are part of the drop-in and not of the
- * installed unit, so that an update takes nothing from a host that works.
+/* Chooses the systemd restrictions for a new installation's service, beyond stagger.service. The
+ * lines are part of the drop-in and not of the installed unit, so that an update takes nothing from
+ * a host that works.
  *
- * They hold for hooks too, and with the driver `process` for the node. So they leave alone what those commonly need: files anywhere that
- * their user can reach, /tmp, the processes of other users, and memory that is writable and executable (wasm).
+ * They hold for hooks too, and with the driver `process` for the node. So they leave alone what
+ * those commonly need: files anywhere that their user can reach, /tmp, the processes of other
+ * users, and memory that is writable and executable (wasm).
  */
 #ifndef STAGGER_NODE_SETUP_CONFINE_H
 #define STAGGER_NODE_SETUP_CONFINE_H

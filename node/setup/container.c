@@ -132,8 +132,9 @@ static void map_home_to_host(const struct host *container, struct host_node *nod
     snprintf(node->home, sizeof node->home, "%s", path + (within ? root : 0));
 }
 
-/* Looks for a node's home among the mounts of a container in which the node is not started yet. The Engine lists mounts
- * in no order, so of several homes the longest path wins, and then the first in the alphabet. */
+/* Looks for a node's home among the mounts of a container in which the node is not started yet. The
+ * Engine lists mounts in no order, so of several homes the longest path wins, and then the first in
+ * the alphabet. */
 static bool find_mounted_home(const struct host *container, struct host_node *node)
 {
     char config[HOST_PATH_MAX];

@@ -24,7 +24,8 @@ json_t *dropin_list_first_part(const char *text);
 /* Returns whether the drop-in's confinement section is exactly what `setup` would write now. */
 bool dropin_is_current(const struct service_plan *plan, const char *text);
 
-/* Moves secret variables from the lines of a drop-in to `secrets`: an earlier release wrote every variable there. */
+/* Moves secret variables from the lines of a drop-in to `secrets`: an earlier release wrote every
+ * variable there. */
 void dropin_hide_secrets(const struct service_plan *plan, json_t *lines, json_t *secrets);
 
 /* Sets the texts of the service's drop-in, setup.conf, and of its file of secret variables; NULL

@@ -1,5 +1,6 @@
-/* Passes environment variables to the agent's service. Every user of a host can read what Environment= holds (`systemctl show`), so only
- * variables that are known to be harmless are written there. The others go into a file that only root can read. */
+/* Passes environment variables to the agent's service. Every user of a host can read what
+ * Environment= holds (`systemctl show`), so only variables that are known to be harmless are
+ * written there. The others go into a file that only root can read. */
 #ifndef STAGGER_NODE_SETUP_ENVIRONMENT_H
 #define STAGGER_NODE_SETUP_ENVIRONMENT_H
 
@@ -18,7 +19,8 @@ bool environment_is_of_binary(const struct host_node *node, const char *name);
  * Returns false if no line can hold the value. */
 bool environment_add(const char *name, const char *value, json_t *lines, json_t *secrets);
 
-/* Returns a new object with the variables of a line Environment=, which is empty for any other line. */
+/* Returns a new object with the variables of a line Environment=, which is empty for any other
+ * line. */
 json_t *environment_read_line(const char *line);
 
 /* Returns the user who can change the file of a line EnvironmentFile=; root for any other line. */

@@ -296,7 +296,8 @@ static void merge_nodes(const struct host *host, struct host_node *known, struct
         replaces = true; /* a terminal or a shell, whose words only name the node */
     } else if (known->cosmovisor && !node->cosmovisor && below) {
         known->pid = node->pid; /* the node itself, below cosmovisor */
-        if (node->has_open_databases) /* what was taken for cosmovisor can be root's sudo in front of it */
+        /* what was taken for cosmovisor can be root's sudo in front of it */
+        if (node->has_open_databases)
             snprintf(known->user, sizeof known->user, "%s", node->user);
         snprintf(known->program, sizeof known->program, "%s", node->program);
     } else if (!known->cosmovisor && node->cosmovisor && below) {

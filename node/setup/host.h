@@ -5,14 +5,15 @@
  *     processes          ---------------> words of a command line --> | program.h, node.c
  *     containers         --> docker.h -+                              +--> where its RPC listens
  *
- * A node is known by its home. What several find is one node: a unit, its process, and cosmovisor between them. Who can
- * stop it and start it again counts: a container before a unit before a process.
+ * A node is known by its home. What several find is one node: a unit, its process, and cosmovisor
+ * between them. Who can stop it and start it again counts: a container before a unit before a
+ * process.
  *
- * The host may be a tree of files, such as an image that is being built (`--root`): then every path is looked up in it, links
- * included, nothing is executed, and systemd is not asked.
+ * The host may be a tree of files, such as an image that is being built (`--root`): then every path
+ * is looked up in it, links included, nothing is executed, and systemd is not asked.
  *
- * Nothing here changes anything. Files are used as far as they can be understood. A caller that finds
- * nothing reports what was searched.
+ * Nothing here changes anything. Files are used as far as they can be understood. A caller that
+ * finds nothing reports what was searched.
  */
 #ifndef STAGGER_NODE_SETUP_HOST_H
 #define STAGGER_NODE_SETUP_HOST_H
@@ -32,10 +33,12 @@
 struct host {
     char root[HOST_PATH_MAX]; /* "": this very host */
     int root_fd;              /* -1 without a root */
-    /* A container on it: what is mounted there ({"Source":..., "Destination":...}), and nothing else can be seen. */
+    /* A container on it: what is mounted there ({"Source":..., "Destination":...}), and nothing
+     * else can be seen. */
     const struct host *outside;
     const json_t *mounts;
-    /* The user who has named the paths that are looked up, and whose rights count; root: none has (access.h). */
+    /* The user who has named the paths that are looked up, and whose rights count; root: none has
+     * (access.h). */
     struct rights_owner reader;
 };
 

@@ -72,8 +72,8 @@ static bool does_command_await_turn(const json_t *words)
     return false;
 }
 
-/* Returns the words of the `length` bytes of a command, without quotes and with its variables replaced.
- * It notes assignments, and `for NAME in WORDS` as one. */
+/* Returns the words of the `length` bytes of a command, without quotes and with its variables
+ * replaced. It notes assignments, and `for NAME in WORDS` as one. */
 static json_t *read_words(const char *command, size_t length, json_t *environment)
 {
     char *bare = calloc(length + 1, 1);
@@ -119,8 +119,8 @@ static void resolve_word(const char *word, bool is_in_folder, const json_t *envi
 static bool does_line_restart(const struct host *host, const char *line, struct reading *reading,
                               int depth);
 
-/* Returns whether the file is a script that restarts the node. One that `is_for_shell` needs no "#!".
- * The files that it names are read with the rights of the user who can write it. */
+/* Returns whether the file is a script that restarts the node. One that `is_for_shell` needs no
+ * "#!". The files that it names are read with the rights of the user who can write it. */
 static bool does_script_restart(const struct host *host, const char *path, bool is_for_shell,
                                 struct reading *reading, int depth)
 {
@@ -163,8 +163,8 @@ static bool do_scripts_restart(const struct host *host, const json_t *words,
     return false;
 }
 
-/* Returns whether a command of this line, up to its line break, restarts the node. `depth` counts the
- * scripts that have led to it. */
+/* Returns whether a command of this line, up to its line break, restarts the node. `depth` counts
+ * the scripts that have led to it. */
 static bool does_line_restart(const struct host *host, const char *line, struct reading *reading,
                               int depth)
 {
@@ -185,8 +185,8 @@ static bool does_line_restart(const struct host *host, const char *line, struct 
     return restarts;
 }
 
-/* Makes the user's home that of the commands that follow, and their working folder. Returns false if
- * there is no such user. */
+/* Makes the user's home that of the commands that follow, and their working folder. Returns false
+ * if there is no such user. */
 static bool enter_home(const struct host *host, const char *name, struct reading *reading)
 {
     struct host_user user;
@@ -218,7 +218,8 @@ static void enter_home_of_line(const struct host *host, const char *line, struct
         (void)enter_home(host, user, reading);
 }
 
-/* Returns whether cron runs this file as a script, as in /etc/cron.daily, and reads no times in it. */
+/* Returns whether cron runs this file as a script, as in /etc/cron.daily, and reads no times in
+ * it. */
 static bool is_periodic_script(const char *file)
 {
     return strncmp(file, "/etc/cron.", strlen("/etc/cron.")) == 0 &&
@@ -233,7 +234,8 @@ static bool is_executable(const struct host *host, const char *file)
     return stat(path, &about) == 0 && (about.st_mode & (S_IXUSR | S_IXGRP | S_IXOTH));
 }
 
-/* A script is turned off as a whole: without only its stop, the rest would work on a running node. */
+/* A script is turned off as a whole: without only its stop, the rest would work on a running
+ * node. */
 static void note_cron_file(const struct host *host, const struct host_node *node, const char *file,
                            const char *text, json_t *notes)
 {

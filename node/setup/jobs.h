@@ -1,5 +1,5 @@
-/* Finds the jobs of cron and of systemd's timers that reboot the host, or stop or start the node. It
- * reads the shell scripts that they run, and runs nothing. */
+/* Finds the jobs of cron and of systemd's timers that reboot the host, or stop or start the node.
+ * It reads the shell scripts that they run, and runs nothing. */
 #ifndef STAGGER_NODE_SETUP_JOBS_H
 #define STAGGER_NODE_SETUP_JOBS_H
 

@@ -225,7 +225,8 @@ static bool resembles_binary_name(const char *folder, const char *name)
     return strlen(name) >= 3 && strncmp(folder + 1, name, 3) == 0;
 }
 
-/* Sets the node's home to the folder in `parent` that is called like its binary, with or without the last "d" of that name. */
+/* Sets the node's home to the folder in `parent` that is called like its binary, with or without
+ * the last "d" of that name. */
 static bool try_named_folder(const struct host *host, struct host_node *node, const char *parent,
                              const char *prefix)
 {
@@ -238,7 +239,8 @@ static bool try_named_folder(const struct host *host, struct host_node *node, co
     return length > 1 && node->name[length - 1] == 'd' && try_as_home(host, node, parent, name);
 }
 
-/* Sets the node's home to the only folder with its binary's name one level below the user's dot folders: ~/.story/story, ~/.omni/halo. */
+/* Sets the node's home to the only folder with its binary's name one level below the user's dot
+ * folders: ~/.story/story, ~/.omni/halo. */
 static bool find_nested_home(const struct host *host, struct host_node *node, const char *user_home)
 {
     char path[HOST_PATH_MAX], only[HOST_PATH_MAX];
@@ -255,8 +257,9 @@ static bool find_nested_home(const struct host *host, struct host_node *node, co
     return count == 1 && try_as_home(host, node, "", only);
 }
 
-/* Sets the node's home to its working directory, or a folder in that, if it is called like the binary. Without that likeness, any
- * tool that works in the node's home would be taken for the node. */
+/* Sets the node's home to its working directory, or a folder in that, if it is called like the
+ * binary. Without that likeness, any tool that works in the node's home would be taken for the
+ * node. */
 static bool find_home_at_working_directory(const struct host *host, struct host_node *node,
                                            const char *folder)
 {
@@ -337,8 +340,8 @@ bool node_find_home(const struct host *host, const char *folder, const struct no
     char said[NODE_CONFIG_VALUE_MAX] = "", listens[NODE_CONFIG_VALUE_MAX] = "";
     char usual[HOST_PATH_MAX], **args, **environment;
     make_argv_and_envp(node, &args, &environment);
-    (void)node_options_find_in_command(node->name, args, environment, "home",
-                                       said); /* --home, SEKAID_HOME */
+    /* --home, SEKAID_HOME */
+    (void)node_options_find_in_command(node->name, args, environment, "home", said);
     (void)node_options_find_in_command(node->name, args, environment, "rpc.laddr", listens);
     free_argv_and_envp(args, environment);
     snprintf(node->listens, sizeof node->listens, "%.250s", listens);

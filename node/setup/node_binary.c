@@ -1,4 +1,5 @@
-/* Compares the node's present binary with the current one in cosmovisor's folders (node_binary.h). */
+/* Compares the node's present binary with the current one in cosmovisor's folders
+ * (node_binary.h). */
 #include "node/setup/node_binary.h"
 
 #include <fcntl.h>
@@ -20,8 +21,8 @@
 
 /* --- the node's binary --- */
 
-/* Opens `name` in the first of these folders that has it. An empty one stands for the usual places: it
- * is what has become of $PATH in a script. */
+/* Opens `name` in the first of these folders that has it. An empty one stands for the usual places:
+ * it is what has become of $PATH in a script. */
 static int open_in_folders(const struct host *host, const struct host_node *node,
                            const char *folders, char path[HOST_PATH_MAX])
 {
@@ -75,8 +76,8 @@ void node_binary_name_current(const struct host_node *node, char path[HOST_PATH_
     text_fit(path, HOST_PATH_MAX, "%s/cosmovisor/current/bin/%s", node->home, node->name);
 }
 
-/* Writes the path of the binary of the version in the `folder` of a tree, and returns it. Without the
- * link, genesis is current. */
+/* Writes the path of the binary of the version in the `folder` of a tree, and returns it. Without
+ * the link, genesis is current. */
 static const char *name_version(const struct host *host, const struct host_node *node,
                                 const char *tree, const char *folder, char path[HOST_PATH_MAX])
 {
@@ -128,8 +129,8 @@ static bool find_version_with(const struct host *host, const struct host_node *n
     return false;
 }
 
-/* Sets the fault to the refusal, with the command that makes the node's binary the current one. Returns
- * false. */
+/* Sets the fault to the refusal, with the command that makes the node's binary the current one.
+ * Returns false. */
 static bool refuse_stale_tree(const struct host *host, const struct host_node *node,
                               const char *tree, int binary, struct fault *fault)
 {
@@ -146,8 +147,8 @@ static bool refuse_stale_tree(const struct host *host, const struct host_node *n
                      shell_quote_word(tree, one), shell_quote_word(path, other));
 }
 
-/* Returns whether the current binary might be a wrapper that starts the node's: it is a script, and it
- * names the node's binary, or that is no script. */
+/* Returns whether the current binary might be a wrapper that starts the node's: it is a script, and
+ * it names the node's binary, or that is no script. */
 static bool might_be_wrapper(int current, int binary, const char *path)
 {
     char text[WRAPPER_MAX] = "";
@@ -156,8 +157,8 @@ static bool might_be_wrapper(int current, int binary, const char *path)
             (pread(current, text, sizeof text - 1, 0) > 0 && strstr(text, path)));
 }
 
-/* A process that a script has started can be an interpreter, or any other program. So the node's binary
- * is certain only if it has the node's name. */
+/* A process that a script has started can be an interpreter, or any other program. So the node's
+ * binary is certain only if it has the node's name. */
 bool node_binary_check_takeover(const struct host *host, const struct host_node *node,
                                 json_t *notes, struct fault *fault)
 {

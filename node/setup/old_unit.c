@@ -372,9 +372,9 @@ static void explain_line(const struct service_plan *plan, const char *line, FILE
     json_decref(variables);
 }
 
-/* Prints how to make the old unit start the agent's version, unless it follows cosmovisor's link. Its
- * own binary stays that of today. A link in its place would lead in a circle if it is the current
- * binary itself. */
+/* Prints how to make the old unit start the agent's version, unless it follows cosmovisor's link.
+ * Its own binary stays that of today. A link in its place would lead in a circle if it is the
+ * current binary itself. */
 static void print_binary_return(const struct service_plan *plan, FILE *out)
 {
     const struct host_node *node = plan->node;

@@ -1,11 +1,13 @@
-/* Decides what becomes of each line of the node's unit when the agent starts the node in its place: it continues in the agent's service, a setting
- * or the agent replaces it, or it is lost, which the operator is told. */
+/* Decides what becomes of each line of the node's unit when the agent starts the node in its place:
+ * it continues in the agent's service, a setting or the agent replaces it, or it is lost, which the
+ * operator is told. */
 #ifndef STAGGER_NODE_SETUP_OLD_UNIT_H
 #define STAGGER_NODE_SETUP_OLD_UNIT_H
 
 #include "node/setup/service.h"
 
-/* Adds the unit's user, limits and variables to the drop-in's `lines`, and its secret variables to `secrets`. */
+/* Adds the unit's user, limits and variables to the drop-in's `lines`, and its secret variables to
+ * `secrets`. */
 void old_unit_copy_settings(const struct service_plan *plan, const struct unit *unit, json_t *lines,
                             json_t *secrets);
 
@@ -31,8 +33,8 @@ void old_unit_explain_switch(const struct service_plan *plan, FILE *out);
  * not reach the agent's service. */
 bool old_unit_is_below_agent(const struct service_plan *plan);
 
-/* Adds WorkingDirectory= to the drop-in's lines. The agent starts even if that folder is missing, so
- * that it can report what becomes of the node. */
+/* Adds WorkingDirectory= to the drop-in's lines. The agent starts even if that folder is missing,
+ * so that it can report what becomes of the node. */
 void old_unit_set_directory(const char *path, json_t *lines);
 
 #endif

@@ -323,8 +323,8 @@ bool host_read_unit_node(const struct host *host, const char *name, bool guesses
     return found;
 }
 
-/* Adds the node that this systemd unit starts to `nodes`, if it starts one. With `guesses` it takes only a unit with an unusual
- * subcommand, and only for a home that nothing else runs. */
+/* Adds the node that this systemd unit starts to `nodes`, if it starts one. With `guesses` it takes
+ * only a unit with an unusual subcommand, and only for a home that nothing else runs. */
 static void add_unit_node(const struct host *host, const char *name, bool guesses,
                           struct host_nodes *nodes)
 {

@@ -131,8 +131,8 @@ static void extract_cosmovisor_config(const struct host *host, json_t *args, jso
     }
 }
 
-/* Fills in the node's binary and arguments from a plain command line whose subcommand has the index `start`. Returns false if it
- * starts no node. */
+/* Fills in the node's binary and arguments from a plain command line whose subcommand has the index
+ * `start`. Returns false if it starts no node. */
 static bool parse_node_command(const struct host *host, const json_t *words, size_t start,
                                json_t *environment, struct host_node *node)
 {
@@ -283,8 +283,9 @@ static bool follow_sourced_file(const struct host *host, const char *file, json_
     return found;
 }
 
-/* Applies one shell command's assignments, sourced file and `cd` to `environment`, without running anything.
- * Returns whether it starts a node, and then fills in `node`. Takes ownership of `command`. */
+/* Applies one shell command's assignments, sourced file and `cd` to `environment`, without running
+ * anything. Returns whether it starts a node, and then fills in `node`. Takes ownership of
+ * `command`. */
 static bool interpret_script_command(const struct host *host, json_t *command, json_t *environment,
                                      struct host_node *node, int depth)
 {

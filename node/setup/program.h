@@ -19,7 +19,8 @@
 bool program_find_node(const struct host *host, const json_t *words, json_t *environment,
                        struct host_node *node);
 
-/* Does the same for a plain command with a subcommand that tools use as well, such as `PROGRAM serve`. */
+/* Does the same for a plain command with a subcommand that tools use as well, such as
+ * `PROGRAM serve`. */
 bool program_guess_node(const struct host *host, const json_t *words, json_t *environment,
                         struct host_node *node);
 
@@ -46,8 +47,8 @@ void supervisor_find(const char *process, const char *cgroup, struct host_node *
  * to take(). It is a node_options_unit_reader. */
 void node_read_unit_command(const char *unit, node_options_command_fn *take);
 
-/* Returns whether a systemd unit runs its node as root. It does not look behind a script or a wrapper such as `su`, which can change
- * the user. */
+/* Returns whether a systemd unit runs its node as root. It does not look behind a script or a
+ * wrapper such as `su`, which can change the user. */
 bool node_is_root_in_unit(const struct host *host, const char *unit);
 
 /* Converts a listen address such as "tcp://0.0.0.0:26657" to the URL that this host uses,

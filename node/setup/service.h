@@ -12,8 +12,8 @@
  *
  * Secret variables are in setup.env and proxy.env next to these (environment.h).
  *
- * Without systemd, or with a configuration elsewhere than a service reads it, the agent is started by hand as who runs
- * `stagger setup`, and nothing of this is written.
+ * Without systemd, or with a configuration elsewhere than a service reads it, the agent is started
+ * by hand as who runs `stagger setup`, and nothing of this is written.
  */
 #ifndef STAGGER_NODE_SETUP_SERVICE_H
 #define STAGGER_NODE_SETUP_SERVICE_H
@@ -56,8 +56,8 @@ struct service_plan {
     const char *service, *config, *user;
     const struct settings *settings;
     const struct host_node *node; /* can be NULL */
-    bool
-        continues; /* node and driver stay the same, so the files that are there are the operator's */
+    /* node and driver stay the same, so the files that are there are the operator's */
+    bool continues;
     bool names_user; /* the operator has named the user */
     bool confines;   /* the installation is new or confined, or is to be tightened */
     bool tightens;

@@ -162,8 +162,8 @@ bool words_can_show(const char *text)
     assert(plain && shown);
     for (char *tab = plain; (tab = strchr(tab, '\t')) != NULL;)
         *tab = ' ';
-    (void)text_columns(plain, UINT32_MAX / 2, shown,
-                       room); /* text_shown() would also hide a URL's password */
+    /* text_shown() would also hide a URL's password */
+    (void)text_columns(plain, UINT32_MAX / 2, shown, room);
     bool is_same = strcmp(shown, plain) == 0;
     free(plain);
     free(shown);

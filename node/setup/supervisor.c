@@ -16,7 +16,8 @@
 
 #define ANCESTORS 8 /* shells and cosmovisor stand between */
 
-/* %s is what it calls the node, and %u where supervisord listens. Without `health` a start does no harm to one that runs. */
+/* %s is what it calls the node, and %u where supervisord listens. Without `health` a start does no
+ * harm to one that runs. */
 struct supervisor {
     const char *process;  /* an ancestor's name, whose folder is the node's service */
     const char *variable; /* or what it tells the node */

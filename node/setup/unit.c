@@ -296,8 +296,8 @@ static json_t *read_default_environment(const struct host *host)
     json_t *lines = json_array(), *environment = json_object();
     assert(lines && environment);
     add_file_section(host, "/etc/systemd/system.conf", "[Manager]", lines);
-    add_dropin_sections(host, "../system.conf", "[Manager]",
-                        lines); /* .d, beside the folders of units */
+    /* .d, beside the folders of units */
+    add_dropin_sections(host, "../system.conf", "[Manager]", lines);
     add_assigned_variables(lines, "DefaultEnvironment", environment);
     json_decref(lines);
     return environment;
@@ -439,7 +439,8 @@ const char *unit_value(const struct unit *unit, const char *key)
     return "";
 }
 
-/* Parses a span of systemd.time(7), such as "90", "5min" or "1m 30sec". Returns -1 if it is none. */
+/* Parses a span of systemd.time(7), such as "90", "5min" or "1m 30sec". Returns -1 if it is
+ * none. */
 static int64_t parse_time_span_ms(const char *text)
 {
     static const struct {
@@ -513,8 +514,8 @@ bool unit_read(const struct host *host, const char *name, struct unit *unit)
     add_file_section(host, path, "[Service]", unit->lines);
     add_dropin_sections(host, name, "[Service]", unit->lines);
     for (size_t i = 0; !exec && i < json_array_size(unit->lines); i++)
-        exec = get_value_for_key(in_list(unit->lines, i),
-                                 "ExecStart"); /* of a oneshot the first counts */
+        /* of a oneshot the first counts */
+        exec = get_value_for_key(in_list(unit->lines, i), "ExecStart");
     if (!exec) {
         unit_clear(unit);
         return false;

@@ -4,8 +4,9 @@
  *     .../dcld.service.d/10-limits.conf        from all of them; of two with one name the first counts
  *     EnvironmentFile=-/etc/default/dcld       read as well
  *
- * Specifiers (%h, %i, ...) and variables are replaced. In a unit of the system %h is the home of root, whatever User= says. If there is
- * nothing of the unit in that, who wrote "%h" meant the user's home, and it is read so, but for what systemd opens itself.
+ * Specifiers (%h, %i, ...) and variables are replaced. In a unit of the system %h is the home of
+ * root, whatever User= says. If there is nothing of the unit in that, who wrote "%h" meant the
+ * user's home, and it is read so, but for what systemd opens itself.
  */
 #ifndef STAGGER_NODE_SETUP_UNIT_H
 #define STAGGER_NODE_SETUP_UNIT_H

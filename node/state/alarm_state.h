@@ -31,7 +31,8 @@ struct alarm_sight {
     uint64_t checked_height;    /* whose signatures were read last */
 };
 
-/* The start of an excuse, which a file in agent.dir keeps so that its deadline outlives the agent. */
+/* The start of an excuse, which a file in agent.dir keeps so that its deadline outlives the
+ * agent. */
 struct excuse_start {
     int64_t since_ms; /* 0: it has not begun, or is over */
     bool is_removed;  /* the file is known to be gone */

@@ -1,4 +1,5 @@
-/* Names the records in agent.dir that cannot be read, and keeps them aside before the agent writes over them (damage.h). */
+/* Names the records in agent.dir that cannot be read, and keeps them aside before the agent writes
+ * over them (damage.h). */
 #include "node/state/damage.h"
 
 #include <assert.h>
@@ -12,8 +13,8 @@
 
 #define VERSION 1
 #define SIZE_LIMIT 262144
-#define TEXT_RECORD                                                                                \
-    "host-boot" /* the only one that is not JSON: its version, two times and a boot id */
+/* the only one that is not JSON: its version, two times and a boot id */
+#define TEXT_RECORD "host-boot"
 #define ASIDE_NAME_MAX 80
 
 static const struct {
@@ -78,7 +79,8 @@ static void describe_damage(const char *name, enum damage damage, const char *co
             name, name, content);
 }
 
-/* Gives the record a second name, under which it stays when the agent replaces it. That works for a file that cannot be opened too. */
+/* Gives the record a second name, under which it stays when the agent replaces it. That works for a
+ * file that cannot be opened too. */
 static bool link_aside(const struct agent *agent, const char *name, enum damage damage)
 {
     char path[PATH_MAX], aside[PATH_MAX];

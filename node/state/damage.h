@@ -1,5 +1,6 @@
-/* A record in agent.dir that cannot be read is never dropped in silence. It is kept as NAME.damaged, or as NAME.later if a later version has
- * written it. For as long as that copy is there, status says what is unknown because of it. */
+/* A record in agent.dir that cannot be read is never dropped in silence. It is kept as
+ * NAME.damaged, or as NAME.later if a later version has written it. For as long as that copy is
+ * there, status says what is unknown because of it. */
 #ifndef STAGGER_NODE_STATE_DAMAGE_H
 #define STAGGER_NODE_STATE_DAMAGE_H
 

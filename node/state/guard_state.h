@@ -37,10 +37,10 @@ struct guard_progress {
     struct height_report peers, others; /* the node's peers; the nodes of chain.others */
     uint64_t peers_ticket, others_ticket;
     int64_t asked_ms;
-    int64_t
-        unanswered_ms; /* since when the node has left the question about its peers open; or 0 */
-    int64_t idle_ms;   /* how long its config.toml lets the chain wait for transactions */
-    int64_t config_ms; /* when that was read */
+    /* since when the node has left the question about its peers open; or 0 */
+    int64_t unanswered_ms;
+    int64_t idle_ms;          /* how long its config.toml lets the chain wait for transactions */
+    int64_t config_ms;        /* when that was read */
     struct instant polled_at; /* by the wall clock, which also runs while the host is suspended */
     int64_t awake_ms;         /* since when the polls have had no gap */
 };
@@ -56,7 +56,8 @@ struct guard_signing_errors {
     char line[FAILURE_TEXT_MAX];
 };
 
-/* How far the search for the reason of an exit has come. Only one that begins after the exit counts. */
+/* How far the search for the reason of an exit has come. Only one that begins after the exit
+ * counts. */
 enum exit_search { EXIT_NOT_ASKED, EXIT_ASKED, EXIT_BEING_READ, EXIT_READ };
 
 /* What the node's log says about its remote signer. */
@@ -141,8 +142,8 @@ struct guard_key {
     char address[2 * ADDRESS_SIZE + 1], chain_id[CHAIN_ID_MAX];
     struct instant genesis;
     char *state_path; /* NULL: the node's home is not known */
-    bool
-        is_path_new; /* config.toml names a different file than before, which a running node does not use yet */
+    /* config.toml names a different file than before, which a running node does not use yet */
+    bool is_path_new;
     int64_t identified_ms;
     /* These serve the readings and the sources. */
     struct key_scan *scan;
@@ -160,11 +161,12 @@ struct guard_key {
     struct instant mark_removed; /* when that was noticed; 0: it was not */
 };
 
-/* What is stored of a version's trial, next to its life (coord/life.h). It outlasts turns, maintenances and restarts of the agent. */
+/* What is stored of a version's trial, next to its life (coord/life.h). It outlasts turns,
+ * maintenances and restarts of the agent. */
 struct trial_record {
     struct verdict_account account;
-    struct instant
-        jailed_until; /* as the chain had it when the budget was fixed; each jail changes it */
+    /* as the chain had it when the budget was fixed; each jail changes it */
+    struct instant jailed_until;
     bool has_signed_last;
     struct height counted;      /* the latest block in the account */
     struct instant counted_at;  /* blocks are estimated from here on */
@@ -198,9 +200,9 @@ struct guard_trial {
     bool was_paused;                 /* a maintenance has interrupted it since this agent's start */
     bool may_migrate_without_backup; /* then only the operator can decide to return */
     uint64_t falls;
-    struct instant
-        signs_since; /* in blocks of a time when no agent ran; 0: it did not sign the latest */
-    bool is_proven;  /* by those */
+    /* in blocks of a time when no agent ran; 0: it did not sign the latest */
+    struct instant signs_since;
+    bool is_proven;        /* by those */
     uint64_t proof_height; /* a signature for this block proves an upgrade's version */
 };
 

@@ -53,8 +53,8 @@ bool pace_is_within_burst(struct pace pace, int64_t blocks);
  * a chain that rests one burst. */
 uint64_t pace_estimate_blocks(struct pace pace, int64_t ms);
 
-/* Returns the time of a block that plans for so many blocks should assume: the idle one, unless they
- * are within a burst. */
+/* Returns the time of a block that plans for so many blocks should assume: the idle one, unless
+ * they are within a burst. */
 static inline int64_t pace_expect_block_ms(struct pace pace, int64_t blocks)
 {
     return pace_is_within_burst(pace, blocks) ? pace.busy_ms : pace.idle_ms;

@@ -180,8 +180,8 @@ bool permit_has_no_recent_misses(const struct agent *agent)
     return p->known && p->own.missed <= 1 && window_ms > OPEN_TURN_MS + 2 * MINUTE_MS;
 }
 
-/* Returns the height of the next upgrade, voted or agreed, or 0. The restart that arms or disarms the
- * node for an agreed height waits for no upgrade at that height or after it. */
+/* Returns the height of the next upgrade, voted or agreed, or 0. The restart that arms or disarms
+ * the node for an agreed height waits for no upgrade at that height or after it. */
 static int64_t find_next_upgrade_height(const struct agent *agent)
 {
     const struct query_plan *next = &agent_facts(agent)->next;
@@ -220,7 +220,8 @@ int64_t permit_limit_duration_ms(const struct agent *agent, int64_t expected_ms)
     return expected_ms < OPEN_TURN_MS ? expected_ms : OPEN_TURN_MS;
 }
 
-/* Returns whether this is the time of a request with --no-budget, which accepts the risk of jail. */
+/* Returns whether this is the time of a request with --no-budget, which accepts the risk of
+ * jail. */
 static bool is_budget_waived(const struct agent *agent, int64_t expected_ms)
 {
     const struct coord_memory *m = &agent->core.memory;

@@ -166,7 +166,8 @@ struct instant agent_chain_time(const struct agent *agent)
     return instant_after(agent->core.head_time, since_ms > 0 ? since_ms : 0);
 }
 
-/* Inserts a gap into the `count` that are sorted. For so few, qsort() takes several times as long. */
+/* Inserts a gap into the `count` that are sorted. For so few, qsort() takes several times as
+ * long. */
 static void insert_gap(int64_t gaps[VIEW_BLOCKS_KEPT], size_t count, int64_t gap_ms)
 {
     size_t place = count;

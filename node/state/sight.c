@@ -51,8 +51,8 @@ static void take_version(struct node_sight *sight, const struct rpc_answer *answ
     text_fit(sight->version, sizeof sight->version, "%s", in_text(info, "version"));
 }
 
-/* The block store is asked after the application. In this order the application lags by no more than
- * the difference, whatever the store has gained since. */
+/* The block store is asked after the application. In this order the application lags by no more
+ * than the difference, whatever the store has gained since. */
 static void on_abci_info_answered(void *owner, const struct rpc_answer *answer)
 {
     struct agent *agent = owner;

@@ -1,7 +1,9 @@
-/* Watches what the node says of itself: its version, and the blocks that it has stored and executed.
- * The upgrades, the guard and the page all read this one answer, and ask when they need a newer one.
+/* Watches what the node says of itself: its version, and the blocks that it has stored and
+ * executed. The upgrades, the guard and the page all read this one answer, and ask when they need a
+ * newer one.
  *
- * The alarm asks for /status by itself, since /abci_info can hang for as long as a migration lasts. */
+ * The alarm asks for /status by itself, since /abci_info can hang for as long as a migration
+ * lasts. */
 #ifndef STAGGER_NODE_STATE_SIGHT_H
 #define STAGGER_NODE_STATE_SIGHT_H
 

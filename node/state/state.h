@@ -15,11 +15,11 @@
  *     upgrade   the work for an upgrade plan            upgrade/upgrade.h
  *     log       the log, the clock                      state/log.c
  *
- * Each part writes only its own state. The exception is the upgrade, which sets follow.halted
- * and node.awaits_upgrade so that the other parts need not know the reason. Any part can read any state.
- * state/queries.c answers the questions that several parts have, and the functions that all can
- * call are at the end of this file. Calls go downward from agent.c, which runs each part. A part
- * calls upward only through `callbacks`. */
+ * Each part writes only its own state. The exception is the upgrade, which sets follow.halted and
+ * node.awaits_upgrade so that the other parts need not know the reason. Any part can read any
+ * state. state/queries.c answers the questions that several parts have, and the functions that all
+ * can call are at the end of this file. Calls go downward from agent.c, which runs each part. A
+ * part calls upward only through `callbacks`. */
 #ifndef STAGGER_NODE_STATE_STATE_H
 #define STAGGER_NODE_STATE_STATE_H
 
@@ -242,8 +242,8 @@ struct agent_node {
     char missed[RUNTIME_TARGET_MAX];
     /* Since when this sentry lacks the link to its validator that it had before its turn; or 0. */
     int64_t unlinked_ms;
-    uint32_t
-        held_back_by; /* the group's member, from 1, that has given the requested version up; 0: none */
+    /* the group's member, from 1, that has given the requested version up; 0: none */
+    uint32_t held_back_by;
     int64_t gone_ms; /* since when it should answer and does not; 0: it answers */
     /* zclock_mono() of a successful STOP, while it is checked that the node is down; 0: none. */
     int64_t stopped_ms;
@@ -329,8 +329,8 @@ struct agent_callbacks {
                  struct fault *fault);
     /* Withdraws the owner's request, and cancels its turn unless another one waits for it too. */
     void (*withdraw)(struct agent *agent, enum request_owner owner);
-    bool (*talk)(struct agent *agent,
-                 struct fault *fault);     /* starts gossip, even if no chain answers */
+    /* starts gossip, even if no chain answers */
+    bool (*talk)(struct agent *agent, struct fault *fault);
     void (*announce)(struct agent *agent); /* the gossip record has changed */
     void (*rest)(struct agent *agent);     /* stops turns and blocks until the agent is replaced */
 };
@@ -422,7 +422,8 @@ __attribute__((format(printf, 2, 3))) void agent_wait_for(struct agent *agent, c
 __attribute__((format(printf, 2, 3))) void agent_report_progress(struct agent *agent,
                                                                  const char *format, ...);
 
-/* Returns for how long a problem has kept the agent from working, even if it has made some progress between the tries; or 0. */
+/* Returns for how long a problem has kept the agent from working, even if it has made some progress
+ * between the tries; or 0. */
 int64_t agent_measure_trouble_ms(const struct agent *agent);
 
 /* Starts a child process on the agent's loop, with the agent's rights. Its output goes to the file
@@ -510,15 +511,16 @@ int64_t agent_silent_ms(const struct agent *agent, int64_t least_ms);
 /* The chain counts as stopped after this long without a block. A validator that does not sign does
  * not propose either, so even a fast chain waits whenever that one should propose. */
 #define HALTED_MS 30000
-/* Returns the longest time between two of the view's blocks, apart from a few slow ones, or -1 if it has too few. */
+/* Returns the longest time between two of the view's blocks, apart from a few slow ones, or -1 if
+ * it has too few. */
 int64_t agent_measure_usual_gap_ms(const struct agent *agent);
 /* Returns whether that time is short. Most applications change their state in every block, which
  * forces the next one whatever config.toml says. */
 bool agent_has_regular_blocks(const struct agent *agent);
 /* Returns whether the chain produces blocks only when there are transactions. */
 bool agent_may_idle(const struct agent *agent);
-/* Returns the longest time without a block that is normal on such a chain, or 0 on any other. Without
- * blocks, that follows from the kind of chain and the node's config.toml. */
+/* Returns the longest time without a block that is normal on such a chain, or 0 on any other.
+ * Without blocks, that follows from the kind of chain and the node's config.toml. */
 int64_t agent_get_idle_gap_ms(const struct agent *agent);
 
 /* --- record.c --- */

@@ -29,11 +29,12 @@ static bool advise_funding(const struct agent *agent, uint64_t fees, const char 
         snprintf(fee, sizeof fee, "%" PRIu64 "%.100s", transfer_fee, denom);
     advice->remedy = SHELL_LINE("sekaid", "tx", "bank", "send", "WALLET", account, amount,
                                 "--chain-id", agent->self.chain_id, "--fees", fee);
-    text_fit(
-        advice->text, sizeof advice->text,
-        "account %s holds %" PRIu64 "%s, and %s costs %" PRIu64
-        "%s: send it coins: `%s` sends what is missing. It has worked once `stagger status` no longer shows this",
-        account, facts->balance, denom, what, fees, denom, shell_write_line(&advice->remedy, line));
+    text_fit(advice->text, sizeof advice->text,
+             "account %s holds %" PRIu64 "%s, and %s costs %" PRIu64
+             "%s: send it coins: `%s` sends what is missing. "
+             "It has worked once `stagger status` no longer shows this",
+             account, facts->balance, denom, what, fees, denom,
+             shell_write_line(&advice->remedy, line));
     return true;
 }
 

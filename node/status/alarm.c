@@ -119,7 +119,8 @@ static bool can_watch_work(const struct agent *agent)
     return runtime_pid(agent->runtime) > 0 || place_home(agent->settings);
 }
 
-/* Updates whether the node is seen to load its data, which with a new version counts as a migration. */
+/* Updates whether the node is seen to load its data, which with a new version counts as a
+ * migration. */
 static void watch_migration(struct agent *agent)
 {
     struct agent_alarm *alarm = &agent->alarm;
@@ -221,8 +222,8 @@ static void add_turn_facts(struct agent *agent, struct alarm_facts *facts)
     facts->planned_ms = memory->expected_ms + AROUND_BLOCKS * facts->pace_ms;
 }
 
-/* Returns for how long the node has been in state sync, or ALARM_NEVER if it does not show that now.
- * Only a block ends it, so a node that keeps exiting gains no time. */
+/* Returns for how long the node has been in state sync, or ALARM_NEVER if it does not show that
+ * now. Only a block ends it, so a node that keeps exiting gains no time. */
 static int64_t track_state_sync_ms(struct agent *agent)
 {
     const struct alarm_sight *sight = &agent->alarm.sight;
@@ -293,7 +294,8 @@ static void decide_shown_answer(struct agent *agent, struct alarm_facts facts)
 }
 
 /* There are two answers, since a repair must be left to finish although it excuses nothing. If the
- * alarm that is shown let a further restart begin, a slow node might never get through its start. */
+ * alarm that is shown let a further restart begin, a slow node might never get through its
+ * start. */
 void alarm_poll(struct agent *agent)
 {
     struct agent_alarm *alarm = &agent->alarm;

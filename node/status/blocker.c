@@ -89,11 +89,11 @@ static struct advice advise_trustees(const struct agent *agent)
     struct advice advice = {.remedy = SHELL_LINE("dcld", "tx", "validator", "enable-node", "--from",
                                                  "KEY", "--chain-id", agent->self.chain_id)};
     char line[SHELL_TEXT_MAX];
-    snprintf(
-        advice.text, sizeof advice.text,
-        "the trustees have disabled this validator, so the agent leaves it out of the set: when "
-        "they agree that it returns, run `%s`. It has worked once `stagger status` shows it in the set",
-        shell_write_line(&advice.remedy, line));
+    snprintf(advice.text, sizeof advice.text,
+             "the trustees have disabled this validator, so the agent leaves it out of the set: "
+             "when they agree that it returns, run `%s`. It has worked once `stagger status` "
+             "shows it in the set",
+             shell_write_line(&advice.remedy, line));
     return advice;
 }
 
@@ -372,8 +372,8 @@ static struct agent_reason find_blocker_besides_group(const struct agent *agent,
     if (agent->core.memory.errand == ERRAND_REBOOT && coord_between_turns(state) &&
         guard_bars_restart(agent)) {
         const struct advice key = {
-            .text =
-                "the node could not be started again: find out who signs with its key, and then run `stagger unpause`",
+            .text = "the node could not be started again: find out who signs with its key, "
+                    "and then run `stagger unpause`",
             .remedy = SHELL_LINE("stagger", "unpause")};
         return make_reason_from_advice("signs-elsewhere", true, &key);
     }
@@ -396,8 +396,8 @@ static struct agent_reason find_blocker_besides_group(const struct agent *agent,
     return nothing;
 }
 
-/* A member that is in the way comes first, and the slot only after a hold or the like. Blocks do not
- * bring a slot nearer, so they give no estimate. */
+/* A member that is in the way comes first, and the slot only after a hold or the like. Blocks do
+ * not bring a slot nearer, so they give no estimate. */
 struct agent_reason status_find_blocker(const struct agent *agent,
                                         const struct validator_status *status)
 {

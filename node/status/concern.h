@@ -16,7 +16,8 @@
  *   C5 while the last alarm rings (alarm.h), a concern is critical.
  *   C6 no command and no restart of the agent lowers the level of an outage. Only evidence does.
  *   C7 an outage is notified once, however it is repaired. A node that is on its way back is not
- *      notified for a minute, unless the last alarm rings. Each change for the worse is notified. */
+ *      notified for a minute, unless the last alarm rings. Each change for the worse is
+ *      notified. */
 #ifndef STAGGER_NODE_STATUS_CONCERN_H
 #define STAGGER_NODE_STATUS_CONCERN_H
 
@@ -79,27 +80,31 @@ json_t *concerns_summarize_upgrade(const struct agent *agent);
 void concerns_check_node(const struct agent *agent, struct concerns *all);
 /* Adds to `all` that the node's key signs elsewhere. It needs guard_signs_elsewhere(). */
 void concerns_report_key_elsewhere(const struct agent *agent, struct concerns *all);
-/* Adds to `all` a signing state that stands still while the key signs, or that cannot be this chain's. */
+/* Adds to `all` a signing state that stands still while the key signs, or that cannot be this
+ * chain's. */
 void concerns_check_signing_file(const struct agent *agent, struct concerns *all);
 /* Adds to `all` what is wrong with this validator: out of the set, missed blocks, a failed or
  * overdue turn, the risk of jail. */
 void concerns_check_validator(const struct agent *agent, struct concerns *all);
 struct advice;
-/* Returns whether the validator is out of the set and cannot pay the fee for its return. Only then is `advice` set, to how to fund it. */
+/* Returns whether the validator is out of the set and cannot pay the fee for its return. Only then
+ * is `advice` set, to how to fund it. */
 bool concerns_lack_funds_for_return(const struct agent *agent, struct advice *advice);
 /* Adds to `all` what is not urgent; concerns_check_validator() calls it. */
 void concerns_check_care(const struct agent *agent, struct concerns *all);
 /* Adds to `all` the concerns about the next upgrade: its vote, readiness, halt and outcome. */
 void concerns_check_upgrade(const struct agent *agent, struct concerns *all);
-/* Adds to `all` what stands against an upgrade at an agreed height: the node cannot be armed, no turn
- * comes in time, or the height was missed. */
+/* Adds to `all` what stands against an upgrade at an agreed height: the node cannot be armed, no
+ * turn comes in time, or the height was missed. */
 void concerns_check_agreed(const struct agent *agent, struct concerns *all);
 /* Adds to `all` what is wrong with the network: no blocks, too few live validators, gossip. */
 void concerns_check_network(const struct agent *agent, struct concerns *all);
-/* Adds to `all` a note for each upgrade that a Cosmos SDK chain is voting on, and a warning if a plan
- * that was written by hand cannot be read. Call it last, so that strangers cannot fill the list. */
+/* Adds to `all` a note for each upgrade that a Cosmos SDK chain is voting on, and a warning if a
+ * plan that was written by hand cannot be read. Call it last, so that strangers cannot fill the
+ * list. */
 void concerns_check_proposals(const struct agent *agent, struct concerns *all);
-/* Adds to `all` a request that has long waited for a member of the node's group, or its settings. */
+/* Adds to `all` a request that has long waited for a member of the node's group, or its
+ * settings. */
 void concerns_check_group(const struct agent *agent, struct concerns *all);
 
 /* Adds to `all` that the evidence of a working node is overdue, unless a critical concern says why.

@@ -117,7 +117,8 @@ static bool runs_in_maintenance(const struct agent *agent)
            agent_get_own_node(agent)->answers;
 }
 
-/* Judges whether the requested turn begins within `left_ms`, and writes what it waits for to `why`. */
+/* Judges whether the requested turn begins within `left_ms`, and writes what it waits for to
+ * `why`. */
 static enum outlook judge_turn(const struct agent *agent, int64_t left_ms, struct advice *why)
 {
     const struct validator_status status = status_compute(agent);
@@ -145,8 +146,8 @@ static enum outlook judge_turn(const struct agent *agent, int64_t left_ms, struc
     return needs_operator ? TURN_TOO_LATE : TURN_IN_DOUBT;
 }
 
-/* Returns whether the node is restarted in time without a turn of the agent's: it is down for a turn
- * or a maintenance, or the chain's own plan comes first. */
+/* Returns whether the node is restarted in time without a turn of the agent's: it is down for a
+ * turn or a maintenance, or the chain's own plan comes first. */
 static bool is_restart_coming(const struct agent *agent, uint64_t height)
 {
     const struct query_plan *voted = &agent_facts(agent)->next;

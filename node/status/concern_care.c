@@ -1,4 +1,5 @@
-/* Finds the concerns that are not urgent: endpoints, records, the web page, notifications, the host, its clock and disks, and funds. */
+/* Finds the concerns that are not urgent: endpoints, records, the web page, notifications, the
+ * host, its clock and disks, and funds. */
 #include <string.h>
 #include <sys/stat.h>
 
@@ -125,7 +126,8 @@ static bool was_disk_filling(const struct agent *agent)
     return earlier.since_ms != INT64_MAX;
 }
 
-/* Warns of a disk that is filling up. The warning stays when the disk becomes full, since its end would be sent as good news. */
+/* Warns of a disk that is filling up. The warning stays when the disk becomes full, since its end
+ * would be sent as good news. */
 static void check_free_space(const struct agent *agent, struct concerns *all)
 {
     struct free_space space;

@@ -29,8 +29,8 @@ static bool has_unattended_validator(const struct agent *agent)
     return record && memcmp(record->account, agent->self.account, ACCOUNT_ADDRESS_SIZE) != 0;
 }
 
-/* Reports a follower whose node is a validator, or should be one. Neither has a remedy to type: only
- * the operator knows which of the two the node is meant to be. */
+/* Reports a follower whose node is a validator, or should be one. Neither has a remedy to type:
+ * only the operator knows which of the two the node is meant to be. */
 static void check_follower_role(const struct agent *agent, struct concerns *all)
 {
     static const char *const doubts[] = {

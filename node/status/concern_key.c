@@ -1,4 +1,5 @@
-/* Reports that the node's key signs on a different host (coord/key.h), and what the operator can do. */
+/* Reports that the node's key signs on a different host (coord/key.h), and what the operator can
+ * do. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -9,14 +10,15 @@
 #include "node/status/symptoms.h"
 #include "proto/base/shown.h"
 
-/* Explains that the key has kept signing while a start waited, on a host where the agent sees no signing state. */
+/* Explains that the key has kept signing while a start waited, on a host where the agent sees no
+ * signing state. */
 static struct advice explain_unseen_state(void)
 {
     return (struct advice){
-        .text =
-            "its key has signed while its node seemed to be down: either that node does not answer at "
-            "chain.node, or a different host signs. Fix that, and then run `stagger unpause`. If the nodes share a "
-            "remote signer, set runtime.signs_on = yes instead, and restart the agent",
+        .text = "its key has signed while its node seemed to be down: either that node does not "
+                "answer at chain.node, or a different host signs. Fix that, and then run `stagger "
+                "unpause`. If the nodes share a remote signer, set runtime.signs_on = yes instead, "
+                "and restart the agent",
         .remedy = SHELL_LINE("stagger", "unpause")};
 }
 
@@ -39,7 +41,8 @@ static struct advice explain_unused_file(const struct agent *agent)
     return advice;
 }
 
-/* Adds what the operator has to do because the agent cannot end the node, or cannot see how it signs. */
+/* Adds what the operator has to do because the agent cannot end the node, or cannot see how it
+ * signs. */
 static void add_limits(const struct agent *agent, struct advice *advice)
 {
     const struct key_reading *latest = &agent->guard.key.history.latest;
@@ -49,8 +52,8 @@ static void add_limits(const struct agent *agent, struct advice *advice)
         (!runtime_driver(agent->settings)->starts || *agent->node.restart.failure))
         more = ". The agent cannot stop this node: kill it now";
     else if (!latest->has_file || agent->guard.key.history.is_file_unused)
-        more =
-            ". If the nodes share a remote signer, set runtime.signs_on = yes instead, and restart the agent";
+        more = ". If the nodes share a remote signer, set runtime.signs_on = yes instead, "
+               "and restart the agent";
     text_fit(advice->text + used, sizeof advice->text - used, "%s", more);
 }
 

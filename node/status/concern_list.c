@@ -87,8 +87,8 @@ const char *concern_format_duration(int64_t ms, char text[INPUT_DURATION_MAX])
     return text;
 }
 
-/* Returns whether the agent has stopped the node or is about to. Signatures in the latest blocks are
- * then older than that, or a different node's. */
+/* Returns whether the agent has stopped the node or is about to. Signatures in the latest blocks
+ * are then older than that, or a different node's. */
 static bool is_node_taken_down(const struct agent *agent)
 {
     enum coord_state state = agent->core.memory.state;

@@ -74,16 +74,18 @@ void concerns_add_from_before_restart(const struct agent *agent, struct concerns
         if (!known->is_earlier || !is_ours || known->level < MESSAGE_CRITICAL || is_known ||
             concern_has_error(all, known->kind))
             continue;
-        struct concern *concern = concern_add(
-            all, known->kind, known->level, known->about, known->since_ms,
-            "%s; that was before the agent restarted, and it has seen no sign yet that this is over",
-            known->gist);
+        struct concern *concern =
+            concern_add(all, known->kind, known->level, known->about, known->since_ms,
+                        "%s; that was before the agent restarted, "
+                        "and it has seen no sign yet that this is over",
+                        known->gist);
         if (concern)
             concern_raise(all, concern)->is_earlier = true;
     }
 }
 
-/* Returns whether the plan that the concern was about, voted or agreed, was dropped before its time. */
+/* Returns whether the plan that the concern was about, voted or agreed, was dropped before its
+ * time. */
 static bool is_upgrade_cancelled(const struct agent *agent, const struct known_concern *known)
 {
     const struct chain_facts *facts = agent_facts(agent);

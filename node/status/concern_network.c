@@ -74,8 +74,8 @@ static const char *list_down_validators(const struct agent *agent, char text[DOW
     return text;
 }
 
-/* Reports that the whole chain has stopped, and whom to call. The last commits show only who was down
- * before, so the votes for the next block are preferred. */
+/* Reports that the whole chain has stopped, and whom to call. The last commits show only who was
+ * down before, so the votes for the next block are preferred. */
 static void report_stopped_chain(const struct agent *agent, int64_t since_ms, struct concerns *all)
 {
     char down[DOWN_MAX], sums[ROLLCALL_SUMMARY_MAX];
@@ -148,10 +148,10 @@ static void report_no_blocks(const struct agent *agent, int64_t since_ms, struct
             concern_add(
                 all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", since_ms,
                 "no new blocks after block %" PRIu64
-                "%s: the agent cannot tell whether this node is stuck or the chain has halted%s; check this "
-                "host's network, and its node: %s; if that does not "
-                "help, the chain has stopped: keep this node running, and "
-                "contact the other operators. Other people's nodes in chain.others would show which it is%s%s",
+                "%s: the agent cannot tell whether this node is stuck or the chain has halted%s; "
+                "check this host's network, and its node: %s; if that does not help, the chain "
+                "has stopped: keep this node running, and contact the other operators. Other "
+                "people's nodes in chain.others would show which it is%s%s",
                 head, has_witnesses(agent) ? "" : ", and no other node answers", peers,
                 restart.text, *sums ? "; by the votes that it has seen, " : "", sums),
             restart.remedy);
@@ -184,7 +184,8 @@ static bool awaits_witnesses(const struct agent *agent)
            find_height_ahead(agent, view_head(agent_view(agent)).n) == 0;
 }
 
-/* Returns whether no new blocks are seen only because the node is on its way back from planned work. */
+/* Returns whether no new blocks are seen only because the node is on its way back from planned
+ * work. */
 static bool is_node_returning(const struct agent *agent)
 {
     bool is_behind = agent->guard.progress.catches_up || !guard_is_node_stalled(agent) ||
@@ -192,8 +193,8 @@ static bool is_node_returning(const struct agent *agent)
     return is_behind && planned_explains_absence(agent) && !guard_is_halt_proven(agent);
 }
 
-/* Adds a concern if no new blocks come, unless a planned halt, planned work or a failure of the node
- * explains that. */
+/* Adds a concern if no new blocks come, unless a planned halt, planned work or a failure of the
+ * node explains that. */
 static void check_block_production(const struct agent *agent, struct concerns *all)
 {
     int64_t silent_ms = agent->follow.ready ? measure_silence_ms(agent) : 0;
@@ -244,8 +245,8 @@ static void check_validator_count(const struct agent *agent, const struct draw *
                     "the network has %u validators and needs %" PRIu64 " (min_validators), "
                     "KIP_54's low-validator state: none can pause until others join",
                     draw->reference_count, agent->charter.min_validators);
-    else if (live < draw->floor &&
-             !concern_has_error(all, MESSAGE_HALTED)) /* which is what it came to */
+    else if (live < draw->floor && !concern_has_error(all, MESSAGE_HALTED))
+        /* which is what it came to */
         concern_add(all, MESSAGE_NETWORK, MESSAGE_CRITICAL, "floor", 0,
                     "only %" PRId64 " of %" PRId64 " %s live, and %" PRId64 " must be: keep this "
                     "node running; no turn starts%s",
@@ -285,8 +286,8 @@ static void check_gossip(const struct agent *agent, struct concerns *all)
         settings_list(agent->settings, SETTING_GOSSIP_SEEDS, seeds) > 0)
         concern_add(
             all, MESSAGE_CARE, MESSAGE_WARNING, "gossip", 0,
-            "no other agent has answered for a while: check keys and addresses in "
-            "gossip.seeds, and whether gossip.listen can be reached; turns still work, from the chain alone");
+            "no other agent has answered for a while: check keys and addresses in gossip.seeds, "
+            "and whether gossip.listen can be reached; turns still work, from the chain alone");
 }
 
 /* --- the entry point --- */

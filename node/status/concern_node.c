@@ -165,7 +165,8 @@ static void check_node_lag(const struct agent *agent, const struct feed_own *own
                   (is_unseen || !view_live(agent_view(agent), agent->core.self));
     uint64_t most = silent ? HANGS_BLOCKS : CONCERN_BEHIND_BLOCKS;
     bool fresh = zclock_mono() - own->seen_ms < HALTED_MS; /* what it told before is outdated */
-    /* A node that gains on the chain takes its blocks in bursts, and one that has just gone back has had no time to. */
+    /* A node that gains on the chain takes its blocks in bursts, and one that has just gone back
+     * has had no time to. */
     int64_t moved_ms = agent->guard.progress.height_ms;
     bool has_risen = guard_is_node_rising(agent) || own->latest.n != agent->guard.progress.height ||
                      (moved_ms != 0 && zclock_mono() - moved_ms < BURST_GAP_MS);
@@ -225,16 +226,15 @@ static void report_lowered_signing_state(const struct agent *agent, struct conce
     bool has_halted = agent->guard.answer == START_NOT_BELOW_HALT;
     concern_set_remedy(
         agent,
-        concern_add(
-            all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", get_down_since_ms(agent),
-            "its node is not started, since its signing state is lower than before and it could sign a height twice: "
-            "`stagger signing-state restore` puts back the highest that the agent has seen, of height %" PRIu64
-            "%s; "
-            "`stagger signing-state reset` keeps the present file, if the network has restarted or all "
-            "validators have agreed to reset it",
-            signing->copy.point.height,
-            has_halted ? ", at which the chain halted"
-                       : " (if you have saved a later one, put that in its place instead)"),
+        concern_add(all, MESSAGE_NODE, MESSAGE_CRITICAL, "down", get_down_since_ms(agent),
+                    "its node is not started, since its signing state is lower than before and it "
+                    "could sign a height twice: `stagger signing-state restore` puts back the "
+                    "highest that the agent has seen, of height %" PRIu64
+                    "%s; `stagger signing-state reset` keeps the present file, "
+                    "if the network has restarted or all validators have agreed to reset it",
+                    signing->copy.point.height,
+                    has_halted ? ", at which the chain halted"
+                               : " (if you have saved a later one, put that in its place instead)"),
         SHELL_LINE("stagger", "signing-state", "restore"));
 }
 
@@ -274,16 +274,17 @@ static bool has_room_again(const struct agent *agent)
            !strstr(agent->guard.cause.line.text, "quota");
 }
 
-/* Advises making room, and the restart without which a node that has caught the error stays stuck. */
+/* Advises making room, and the restart without which a node that has caught the error stays
+ * stuck. */
 static struct advice advise_on_full_disk(const struct agent *agent)
 {
     char folder[PLACE_MAX];
     bool is_known = find_data_folder(agent, folder);
     if (is_known)
         (void)find_full_folder(agent, folder);
-    return remedy_advise(
-        is_known ? SHELL_LINE("df", "-h", folder) : SHELL_LINE("df", "-h"),
-        " shows where to make room; after that the node needs a restart, unless it gets one anyway");
+    return remedy_advise(is_known ? SHELL_LINE("df", "-h", folder) : SHELL_LINE("df", "-h"),
+                         " shows where to make room; after that the node needs a restart, "
+                         "unless it gets one anyway");
 }
 
 /* Advises on the kind of failure that the node's log shows: free disk space, roll back, restart, or
@@ -302,9 +303,9 @@ static struct advice advise_on_failure(const struct agent *agent, enum failure_k
     struct advice advice = {
         .text = "no restart mends that: it needs the right binary, and its data from a snapshot"};
     if (place_home(agent->settings))
-        advice = remedy_advise(
-            SHELL_LINE("stagger", "backup", "list"),
-            " shows data from before; no restart mends it, only the right binary on such data or on a snapshot");
+        advice = remedy_advise(SHELL_LINE("stagger", "backup", "list"),
+                               " shows data from before; no restart mends it, "
+                               "only the right binary on such data or on a snapshot");
     return advice;
 }
 
@@ -444,7 +445,8 @@ static void check_agent_disk(const struct agent *agent, struct concerns *all)
 }
 
 /* Returns whether the node is proven to work, so that concerns about it can end. One that answers
- * might still be stuck: it must also have shown or signed a new block, unless the chain has none. */
+ * might still be stuck: it must also have shown or signed a new block, unless the chain has
+ * none. */
 static bool is_node_known_healthy(const struct agent *agent)
 {
     enum verdict_chain chain = guard_judge_chain(agent);

@@ -14,7 +14,8 @@
 #define EXITS_MS 900000      /* ALARM_EXITS_KEPT exits within this time are too many */
 #define FRESH_EXIT_MS 120000 /* after a longer run, they are only a warning */
 
-/* Reports a node that has not worked when its repair began, if nothing had been reported by then. */
+/* Reports a node that has not worked when its repair began, if nothing had been reported by
+ * then. */
 static void report_node_in_repair(const struct agent *agent, struct concerns *all)
 {
     const struct advice next = advise_on_absence(agent);

@@ -215,11 +215,11 @@ static void report_node_unready(const struct agent *agent, const json_t *plan, i
                               "our node is not ready for upgrade %.60s, which %s: %s",
                               in_text(plan, "name"), when, get_needs_text(plan));
     else if (asks)
-        concern = concern_add(
-            all, MESSAGE_UNREADY, level, about, 0,
-            "upgrade %.60s %s, and will not start here until you confirm it%s: `stagger upgrade go`",
-            in_text(plan, "name"), when,
-            agent_is_in_maintenance(agent) ? " for the node in maintenance" : "");
+        concern = concern_add(all, MESSAGE_UNREADY, level, about, 0,
+                              "upgrade %.60s %s, and will not start here until you confirm it%s: "
+                              "`stagger upgrade go`",
+                              in_text(plan, "name"), when,
+                              agent_is_in_maintenance(agent) ? " for the node in maintenance" : "");
     concern_set_remedy(agent, concern, find_plan_remedy(agent, plan));
     if (concern && blocks > 0) /* a plan that is gone before then counts as cancelled */
         concern->due_ms = agent_now().ms + blocks * pace.busy_ms;
@@ -236,8 +236,8 @@ static void check_own_readiness(const struct agent *agent, const json_t *plan, s
     if (json_is_object(plan) && is_node_unready(plan))
         report_node_unready(agent, plan, estimate_time_left_ms(agent, plan), all);
     else if (between && agent->core.memory.errand == ERRAND_NONE && agent->node.services &&
-             services_describe_pending_reboot(agent->node.services, boot, &now) &&
-             now) /* a turn refuses the pause */
+             services_describe_pending_reboot(agent->node.services, boot, &now) && now)
+        /* a turn refuses the pause */
         concern_set_remedy(agent,
                            concern_add(all, MESSAGE_UNREADY, MESSAGE_WARNING, "", 0, "%s", boot),
                            remedy_make_reboot_command(agent->settings));
@@ -482,9 +482,10 @@ static void check_genesis_agreement(const struct agent *agent, const struct halt
             concern_add(
                 all, MESSAGE_DIGEST, MESSAGE_CRITICAL, about, 0,
                 "%" PRId64 " of %" PRId64 " voting power has a different genesis for upgrade "
-                "%.60s, and %" PRId64 " has this node's: compare the "
-                "exports, then run `stagger upgrade retry`, or `stagger "
-                "upgrade trust` if this node's is right. The node starts when more than two thirds agree",
+                "%.60s, and %" PRId64
+                " has this node's: compare the exports, then run `stagger upgrade retry`, or "
+                "`stagger upgrade trust` if this node's is right. The node starts when more than "
+                "two thirds agree",
                 rival, summary->roll->total, summary->name, with),
             SHELL_LINE("stagger", "upgrade", "retry"));
 }

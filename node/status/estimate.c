@@ -14,8 +14,8 @@
 #define RETURN_BLOCKS 5 /* a block of the node's own, the unpause, two into the set, one signed */
 #define MINUTE_MS INT64_C(60000)
 #define PLACES_MAX 256
-#define OVERRUN_MS                                                                                 \
-    (5 * MINUTE_MS) /* beyond what it has announced, somebody may still be back soon */
+/* beyond what it has announced, somebody may still be back soon */
+#define OVERRUN_MS (5 * MINUTE_MS)
 #define ESTIMATE_MAX_MS (INT64_C(30) * 86400 * 1000) /* beyond that nobody knows */
 
 /* Builds an estimate whose basis is the formatted text. It is unknown if `in_ms` is negative or
@@ -33,8 +33,8 @@ __attribute__((format(printf, 3, 4))) static struct status_estimate make_estimat
     return e;
 }
 
-/* Returns the time of a block during a turn. Where turns take transactions, those keep an idle chain
- * busy. */
+/* Returns the time of a block during a turn. Where turns take transactions, those keep an idle
+ * chain busy. */
 static int64_t get_turn_pace_ms(const struct agent *agent)
 {
     const struct pace pace = pace_measure(agent);
@@ -142,7 +142,8 @@ static struct status_estimate estimate_turn_from_queue(const struct agent *agent
         room == 0 ? ", and one has to return first" : "", places.count, places.count - room);
 }
 
-/* Returns why no draw in sight gives this validator a turn. `code` is its present reason to wait. */
+/* Returns why no draw in sight gives this validator a turn. `code` is its present reason to
+ * wait. */
 static const char *explain_no_turn_in_sight(const char *code)
 {
     if (strcmp(code, open_reason_code(OPEN_OTHERS_AWAY)) == 0 ||

@@ -105,12 +105,12 @@ struct advice advise_unjail(const struct agent *agent)
     struct advice advice = {.text = ""};
     char time[TURNS_TIME_MAX], line[SHELL_TEXT_MAX];
     if (p->own.for_good) {
-        snprintf(
-            advice.text, sizeof advice.text,
-            "this validator has signed one height twice, and the chain never takes it back: keep "
-            "its node stopped, look for a second node with its key, and start again with a new key");
-    } else if (strcmp(get_chain_command(agent), "story") ==
-               0) { /* it has a transaction of its own for that */
+        snprintf(advice.text, sizeof advice.text,
+                 "this validator has signed one height twice, and the chain never takes it "
+                 "back: keep its node stopped, look for a second node with its key, and start "
+                 "again with a new key");
+    } else if (strcmp(get_chain_command(agent), "story") == 0) {
+        /* it has a transaction of its own for that */
         advice.remedy = SHELL_LINE("story", "validator", "unjail", "--help");
         snprintf(advice.text, sizeof advice.text,
                  "the chain has jailed this validator: `%s` shows how "
@@ -122,9 +122,9 @@ struct advice advise_unjail(const struct agent *agent)
                        get_chain_id(agent), "--from", "KEY", "--gas-prices", "PRICE");
         snprintf(
             advice.text, sizeof advice.text,
-            "the chain has jailed this validator%s%s: once the node has caught up, `%s` returns it, with "
-            "its operator's key (of %s). It has worked if it prints code: 0, and `stagger status` then "
-            "shows it in the set",
+            "the chain has jailed this validator%s%s: once the node has caught up, `%s` returns "
+            "it, with its operator's key (of %s). It has worked if it prints code: 0, and "
+            "`stagger status` then shows it in the set",
             p->own.jailed_until_ms > 0 ? " until " : "",
             p->own.jailed_until_ms > 0 ? turns_time((struct instant){p->own.jailed_until_ms}, time)
                                        : "",

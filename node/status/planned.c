@@ -191,8 +191,8 @@ static bool has_work_failed(const struct agent *agent, const struct coord_memory
            (was_started && (*agent->node.trouble || guard_is_crashing(agent)));
 }
 
-/* Returns whether the chain might jail the validator unseen. Only a turn by force can be planned for
- * longer than the chain forgives. */
+/* Returns whether the chain might jail the validator unseen. Only a turn by force can be planned
+ * for longer than the chain forgives. */
 static bool might_be_jailed_unseen(const struct agent *agent, const struct coord_memory *memory)
 {
     return memory->forced && settings_watches_only(agent->settings) && !agent_is_follower(agent) &&
@@ -200,7 +200,8 @@ static bool might_be_jailed_unseen(const struct agent *agent, const struct coord
 }
 
 /* Returns whether a sentry's previous version is being restored or started after a failed trial,
- * which can be after its turn. The failure has its own alert, and the last alarm limits the time. */
+ * which can be after its turn. The failure has its own alert, and the last alarm limits the
+ * time. */
 static bool is_sentry_returning(const struct agent *agent, const struct coord_memory *memory)
 {
     bool is_starting = agent->queries.node_started_ms != 0 &&

@@ -37,7 +37,8 @@ bool planned_is_overdue(const struct agent *agent);
 /* Returns whether the operator is taking the key back from a spare, and is on time. */
 bool planned_returns_from_spare(const struct agent *agent);
 
-/* Returns whether the node is expected not to answer, to be behind, or to show no new blocks (P1). */
+/* Returns whether the node is expected not to answer, to be behind, or to show no new blocks
+ * (P1). */
 bool planned_explains_absence(const struct agent *agent);
 
 /* Returns the latest block whose missing signature the latest turn or an earlier one can explain

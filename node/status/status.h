@@ -48,10 +48,10 @@ const char *status_describe_stillness(const struct agent *agent);
 /* How far an upgrade with a halt has come; all zero if there is none. */
 struct halt_progress {
     uint32_t stage; /* changes with each of its steps */
-    bool
-        is_stepping; /* it is on its way to the attempt's first block, and nothing has failed here */
-    uint64_t first;  /* that block; 0: no attempt has begun */
-    uint64_t seen;   /* the latest block of this attempt or a later one that others report */
+    /* it is on its way to the attempt's first block, and nothing has failed here */
+    bool is_stepping;
+    uint64_t first; /* that block; 0: no attempt has begun */
+    uint64_t seen;  /* the latest block of this attempt or a later one that others report */
 };
 
 struct halt_progress status_get_halt_progress(const struct agent *agent); /* concern_upgrade.c */
@@ -117,7 +117,8 @@ bool status_has_node_just_signed(const struct agent *agent);
 int64_t status_measure_unanswered_ms(const struct agent *agent);
 /* Returns how long ago the agent has started the node, or INT64_MAX. */
 int64_t status_measure_start_ms(const struct agent *agent);
-/* Returns whether the node was started within the last minute, and has neither answered nor exited. */
+/* Returns whether the node was started within the last minute, and has neither answered nor
+ * exited. */
 bool status_is_node_starting(const struct agent *agent);
 /* Returns whether a node answers and has the databases, although the driver does not see it. */
 bool status_is_node_stray(const struct agent *agent);
@@ -165,8 +166,8 @@ bool status_is_version_working(const struct agent *agent);
 /* Returns whether the version on trial might only start slowly. The trial has its own limit for
  * that, so a rollback is mentioned, but is not the command to type. */
 bool status_is_version_opening(const struct agent *agent);
-/* Returns whether the version, or the step that brings it, has begun only lately. If the turn is late
- * all the same, something else has used up its time. */
+/* Returns whether the version, or the step that brings it, has begun only lately. If the turn is
+ * late all the same, something else has used up its time. */
 bool status_is_version_young(const struct agent *agent);
 
 /* --- jail.c: jail, and a validator outside of the set, on a chain without a pause --- */
@@ -195,10 +196,12 @@ bool status_is_outside_at_start(const struct agent *agent);
 /* Explains why the validator is not in the set (from CHAIN_SELF), and what to do. */
 struct advice advise_outside_set(const struct agent *agent);
 /* Returns the sentence for a reason of the core, as it is true for this node on this chain. Use it
- * for any reason that can be jail or absence from the set, for which the core has only KIRA's words. */
+ * for any reason that can be jail or absence from the set, for which the core has only KIRA's
+ * words. */
 struct advice advise_on_core_reason(const struct agent *agent, enum coord_reason reason);
 
-/* Returns whether the validator is out of the set for a maintenance whose pause is not on this chain, as after a fork. */
+/* Returns whether the validator is out of the set for a maintenance whose pause is not on this
+ * chain, as after a fork. */
 bool status_is_maintenance_inherited(const struct agent *agent);
 /* Returns when the turn or maintenance in progress began, by this host's clock. */
 struct instant status_get_turn_start(const struct agent *agent);

@@ -1,5 +1,5 @@
-/* Keeps the node's app.toml, its supervisor and its turn in line with the record of an upgrade at an
- * agreed height (agreed.h). */
+/* Keeps the node's app.toml, its supervisor and its turn in line with the record of an upgrade at
+ * an agreed height (agreed.h). */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -49,8 +49,8 @@ static const char *find_reason_to_drop(const struct agent *agent,
     return NULL;
 }
 
-/* Returns whether the node has crashed while its supervisor's restarts are off for the plan, so that
- * the agent has to do what that would. If it has stopped while no agent ran, only its exit
+/* Returns whether the node has crashed while its supervisor's restarts are off for the plan, so
+ * that the agent has to do what that would. If it has stopped while no agent ran, only its exit
  * status tells a crash from the operator's stop. */
 static bool has_crashed_unattended(const struct agent *agent, const struct agreed_sight *sight)
 {
@@ -73,7 +73,8 @@ static void explain_unseen_halt(const struct agent *agent, struct fault *why)
             ? "the node has exited, and its log_level hides whether it has halted at that "
               "height: if it has reported no error"
             : "the node does not answer, and might have halted at that height unseen, since "
-              "process.log is not set; if its log says \"halt per configuration\" or \"halting node\"";
+              "process.log is not set; if its log says \"halt per configuration\" or "
+              "\"halting node\"";
     (void)fault_set(why,
                     "%s, `stagger upgrade go` installs the new version; otherwise "
                     "`stagger reboot` starts the old one",
@@ -140,8 +141,8 @@ static bool keep_restart_policy(struct agent *agent)
 
 /* --- app.toml --- */
 
-/* Makes app.toml have the height that the record wants (A2). The record comes first, so that the next
- * agent knows whose height that is. A height of the operator's stays once the plan is over. */
+/* Makes app.toml have the height that the record wants (A2). The record comes first, so that the
+ * next agent knows whose height that is. A height of the operator's stays once the plan is over. */
 static bool write_wanted_height(struct agent *agent, struct fault *fault)
 {
     struct agreed *agreed = agent->upgrade->agreed;
@@ -169,8 +170,8 @@ static bool write_wanted_height(struct agent *agent, struct fault *fault)
     return !needs_edit || halt_settings_write_file(home, wanted, fault);
 }
 
-/* Arms or disarms the node's next start, and sets agreed->trouble to what stands against that. A node
- * is not armed at all while it is not known to be safe. */
+/* Arms or disarms the node's next start, and sets agreed->trouble to what stands against that. A
+ * node is not armed at all while it is not known to be safe. */
 static void keep_setting(struct agent *agent)
 {
     struct agreed *agreed = agent->upgrade->agreed;
@@ -218,7 +219,8 @@ static uint64_t find_restart_height(const struct agent *agent)
     return record->plan.height;
 }
 
-/* Returns how long to wait before a turn is requested again, which is less as the height comes near. */
+/* Returns how long to wait before a turn is requested again, which is less as the height comes
+ * near. */
 static int64_t choose_turn_pause_ms(const struct agent *agent)
 {
     uint64_t head = node_height_estimate_head(agent), height = agent->node.agreed.restart_by;
@@ -265,7 +267,8 @@ void agreed_note_turn_refusal(struct agent *agent, const char *text)
 
 /* --- the end --- */
 
-/* Returns whether the validator has signed with the installed version. One that someone else has installed is judged from now on. */
+/* Returns whether the validator has signed with the installed version. One that someone else has
+ * installed is judged from now on. */
 static bool has_trial_succeeded(struct agent *agent)
 {
     const struct height_plan *plan = &agent->upgrade->agreed->record.plan;
@@ -307,7 +310,8 @@ static void finish_if_over(struct agent *agent)
     (void)agreed_commit(agent, &(struct agreed_record){.stage = AGREED_NONE});
 }
 
-/* Tells the other parts of the agent at which height the node halts, and by which it needs a turn. */
+/* Tells the other parts of the agent at which height the node halts, and by which it needs a
+ * turn. */
 static void publish_heights(struct agent *agent)
 {
     const struct agreed_record *record = &agent->upgrade->agreed->record;

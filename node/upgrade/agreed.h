@@ -1,5 +1,5 @@
-/* Carries out an upgrade at a height that the validators have agreed on without a plan on the chain.
- * Nothing stops the old version there but the node's own setting `halt-height`.
+/* Carries out an upgrade at a height that the validators have agreed on without a plan on the
+ * chain. Nothing stops the old version there but the node's own setting `halt-height`.
  *
  *     stagger upgrade prepare --name v2 --height 500
  *       |
@@ -20,7 +20,8 @@
  *     agreed_record.h    what is stored, the rules, and their invariants
  *
  * Every poll compares what is with what should be, and so does every start of the node. So it does
- * not matter where an agent was killed, or whether a restore or a new version has replaced app.toml. */
+ * not matter where an agent was killed, or whether a restore or a new version has replaced
+ * app.toml. */
 #ifndef STAGGER_NODE_UPGRADE_AGREED_H
 #define STAGGER_NODE_UPGRADE_AGREED_H
 

@@ -44,8 +44,9 @@ static bool refuse_restarts(const struct agent *agent, const struct agreed_recor
     if (driver->keeper == KEEPER_UNIT && *keeper->policy)
         return fault_set(
             fault,
-            "%s%s, and its unit has Restart=%s: set Restart=on-abnormal under [Service] with "
-            "`sudo systemctl edit %.60s` until the upgrade is over; the agent restarts it in that time",
+            "%s%s, and its unit has Restart=%s: set Restart=on-abnormal under [Service] "
+            "with `sudo systemctl edit %.60s` until the upgrade is over; the agent "
+            "restarts it in that time",
             ONE_MORE, doubt, keeper->policy,
             shell_quote_word(settings_text(agent->settings, SETTING_SYSTEMD_UNIT), unit));
     return fault_set(fault,
@@ -75,7 +76,8 @@ bool agreed_check_host(const struct agent *agent, const struct agreed_record *re
     if (halt_settings_read_time(agent->settings) > 0)
         return fault_set(
             fault,
-            "the node has a halt-time, and a halt at that time could be taken for the agreed height: set halt-time = 0 in app.toml, or remove its flag or variable");
+            "the node has a halt-time, and a halt at that time could be taken for the agreed "
+            "height: set halt-time = 0 in app.toml, or remove its flag or variable");
     if (record->stage == AGREED_HALTED) /* the sooner it is switched, the less a restart can do */
         return true;
     if (!keeper->is_known || keeper->can_change || !agreed_fears_restarts(record, keeper))

@@ -64,7 +64,8 @@ void agreed_node_look(struct agent *agent);
 void agreed_node_forget(struct agent *agent);
 /* Returns what is known of the node. `is_starting` means that it is about to be started. */
 struct agreed_sight agreed_node_get_sight(struct agent *agent, bool ours, bool is_starting);
-/* Returns whether a node that logs no halt has exited by itself, when it can have reached the height. */
+/* Returns whether a node that logs no halt has exited by itself, when it can have reached the
+ * height. */
 bool agreed_has_exited_silently(const struct agent *agent);
 /* Returns whether a start could take the old version past a halt that the agent has not seen. Only
  * the operator has it started then (A3). */
@@ -87,8 +88,8 @@ MUST_CHECK bool agreed_check_host(const struct agent *agent, const struct agreed
 
 /* --- agreed_commit.c --- */
 
-/* Makes `next` the record, logs what has changed, and saves it. Returns false if it is not saved; the
- * polls then try again. */
+/* Makes `next` the record, logs what has changed, and saves it. Returns false if it is not saved;
+ * the polls then try again. */
 bool agreed_commit(struct agent *agent, const struct agreed_record *next);
 /* Writes the plan's state to the history. `has_succeeded`: the validator signs with its version. */
 void agreed_update_history(struct agent *agent, bool has_succeeded);

@@ -127,9 +127,10 @@ static void mark_end_of_log(struct agreed_watch *watch)
     watch->marked_ms = zclock_mono();
 }
 
-/* Searches the node's output for the line of its halt. Strangers can write into that output, so what
- * is printed while the node is known to be far from the height does not count. A node that catches up
- * can get there between two answers, so only what it has printed before an answer is passed over. */
+/* Searches the node's output for the line of its halt. Strangers can write into that output, so
+ * what is printed while the node is known to be far from the height does not count. A node that
+ * catches up can get there between two answers, so only what it has printed before an answer is
+ * passed over. */
 static void follow_log(struct agent *agent, bool answers, bool is_urgent)
 {
     struct agreed *agreed = agent->upgrade->agreed;
@@ -209,7 +210,8 @@ struct agreed_sight agreed_node_get_sight(struct agent *agent, bool ours, bool i
                    (agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN) ||
                    (agent->runtime && silent_ms >= GONE_MS && !runtime_sees_node(agent->runtime));
     bool answers = has_answered && !is_down;
-    /* In a maintenance the operator can have stopped it, but hardly just as its next block was due. */
+    /* In a maintenance the operator can have stopped it, but hardly just as its next block was
+     * due. */
     bool was_block_due =
         agent_is_in_maintenance(agent) &&
         4 * (watch->latest_ms - watch->first_ms) >= 3 * pace_measure(agent).usual_ms;
@@ -231,7 +233,8 @@ static bool has_loaded_plan(const struct agreed_record *record)
     return record->stage == AGREED_PLANNED && record->loaded == record->plan.height;
 }
 
-/* Estimates the chain's height from the node's latest signature and its time. Returns 0 if there is none. */
+/* Estimates the chain's height from the node's latest signature and its time. Returns 0 if there is
+ * none. */
 static uint64_t estimate_head_by_signature(const struct agent *agent)
 {
     const char *home = place_home(agent->settings);
@@ -245,8 +248,9 @@ static uint64_t estimate_head_by_signature(const struct agent *agent)
     return height + pace_estimate_blocks(pace_measure(agent), age_ms);
 }
 
-/* Returns whether the chain has probably come to the plan's height. An agent that has not seen its node yet
- * cannot tell how old its journal's last block is, so it also goes by the signing state. */
+/* Returns whether the chain has probably come to the plan's height. An agent that has not seen its
+ * node yet cannot tell how old its journal's last block is, so it also goes by the signing
+ * state. */
 static bool has_height_come(const struct agent *agent)
 {
     const struct agreed_record *record = &agent->upgrade->agreed->record;
@@ -259,8 +263,8 @@ static bool has_height_come(const struct agent *agent)
            node_height_estimate_head(agent) >= record->plan.height;
 }
 
-/* Returns the time after which the node has taken no block: that of its last write, or else now. Files
- * that seem older than its latest block do not show its writes. */
+/* Returns the time after which the node has taken no block: that of its last write, or else now.
+ * Files that seem older than its latest block do not show its writes. */
 static struct instant find_end_of_run(const struct agent *agent)
 {
     int64_t written_ms = node_progress_find_last_write_ns(place_home(agent->settings)) / NS_PER_MS;
@@ -270,8 +274,8 @@ static struct instant find_end_of_run(const struct agent *agent)
     return (struct instant){written_ms + now.ms - agent_now().ms}; /* on the same clock */
 }
 
-/* Returns whether the plan's height could not have come between the node's last block and the end of
- * its run, even at twice the busy pace. */
+/* Returns whether the plan's height could not have come between the node's last block and the end
+ * of its run, even at twice the busy pace. */
 static bool is_height_out_of_reach(const struct agent *agent)
 {
     const struct node_sight *node = &agent->sight;
@@ -303,7 +307,8 @@ bool agreed_has_exited_silently(const struct agent *agent)
            !is_height_out_of_reach(agent);
 }
 
-/* Returns whether the node can have come to its halt, and the agent has no log that would show it. */
+/* Returns whether the node can have come to its halt, and the agent has no log that would show
+ * it. */
 static bool can_halt_be_unseen(const struct agent *agent)
 {
     const struct agreed *agreed = agent->upgrade->agreed;

@@ -16,7 +16,8 @@
  *     {"version":1,"name":"v2","height":500,"stage":"planned","written":500,"loaded":500,"proof":"query",...}
  *
  *   A1 the plan is armed only if the node has reported the height, or was started after the edit.
- *   A2 app.toml keeps the height from the first edit until the version is installed, or the plan ends.
+ *   A2 app.toml keeps the height from the first edit until the version is installed, or the plan
+ *      ends.
  *   A3 the old version is not started where that could execute a block after the height.
  *   A4 the new version is installed only on a node that has stopped at the height. */
 #ifndef STAGGER_NODE_UPGRADE_AGREED_RECORD_H

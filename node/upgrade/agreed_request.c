@@ -24,8 +24,9 @@ static bool is_down_at(const struct agent *agent, uint64_t height)
            !agent_get_own_node(agent)->answers && (signed_to > shown ? signed_to : shown) == height;
 }
 
-/* Returns whether the node has stopped at this height already, by the operator's own setting. A node
- * of SDK 0.47 ends itself with a signal there, which its driver can take for the operator's stop. */
+/* Returns whether the node has stopped at this height already, by the operator's own setting. A
+ * node of SDK 0.47 ends itself with a signal there, which its driver can take for the operator's
+ * stop. */
 static bool has_halted_by_hand(const struct agent *agent, uint64_t height)
 {
     bool has_stopped =

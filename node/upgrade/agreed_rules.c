@@ -116,8 +116,8 @@ static uint64_t find_last_block(const struct agreed_sight *sight)
 }
 
 /* Returns whether a node that is down has stopped at `height`. A validator signs a block before it
- * executes it, so a kill in between looks the same. Where a start does no harm, the old version gets
- * the time to finish the block; elsewhere A3 comes first. */
+ * executes it, so a kill in between looks the same. Where a start does no harm, the old version
+ * gets the time to finish the block; elsewhere A3 comes first. */
 static bool has_exited_at(const struct agreed_record *record, const struct agreed_sight *sight,
                           uint64_t height)
 {
@@ -176,8 +176,8 @@ void agreed_judge_node(struct agreed_record *record, const struct agreed_sight *
         record->is_stuck = true; /* no turn came in time to move or cancel the height */
     }
     if (sight->answers && record->written == 0 && sight->applied > record->plan.height)
-        record->is_stale =
-            false; /* it has not halted, so no one has restarted it with the height */
+        /* it has not halted, so no one has restarted it with the height */
+        record->is_stale = false;
     if (sight->answers && record->loaded > 0 && sight->applied > record->loaded) {
         /* Started beyond its halt height, it takes no block. Otherwise it never had that height. */
         record->is_stuck = sight->logged == record->loaded;

@@ -77,8 +77,8 @@ enum ready_state at_height_get_readiness(const struct agent *agent, const char *
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     enum ready_state state = versions_get_readiness(agent, text);
     if (is_on_trial(agent) && at_height_is_overruled(agent)) {
-        *text =
-            "the version that you have forced is installed; if the node halts at that height with it, the upgrade is repeated";
+        *text = "the version that you have forced is installed; "
+                "if the node halts at that height with it, the upgrade is repeated";
         return READY_OK;
     }
     if (is_on_trial(agent)) {

@@ -55,8 +55,8 @@ struct attempt {
     char **program, **next;          /* commands of the old and new binary, to make a genesis */
     bool programs_need_root;         /* as in struct runtime_beside */
     bool is_fresh; /* attempt_install() replaces the data even if they are the attempt's already */
-    /* The SHA-256 on which the agents have agreed, if `next` might be a fix to which that genesis is
-     * to be adapted; otherwise zeros. */
+    /* The SHA-256 on which the agents have agreed, if `next` might be a fix to which that genesis
+     * is to be adapted; otherwise zeros. */
     uint8_t agreed[HASH_SIZE];
     struct ladder_rung rung;
     struct height last; /* the block at which the old chain has halted */
@@ -85,7 +85,8 @@ MUST_CHECK bool attempt_make(const struct attempt *attempt, const char *scratch,
 
 /* Replaces HOME/data and config/genesis.json by what attempt_make() has built. Does nothing if the
  * node already runs on them, and fails if it runs on other data. With attempt->agreed, the genesis
- * first gets the version of the new binary, which is run in `scratch`; otherwise that can be NULL. */
+ * first gets the version of the new binary, which is run in `scratch`; otherwise that can be
+ * NULL. */
 MUST_CHECK bool attempt_install(const struct attempt *attempt, const char *scratch,
                                 struct fault *fault);
 

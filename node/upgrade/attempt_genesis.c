@@ -69,9 +69,9 @@ static bool check_export_height(const struct attempt_work *work, struct state *e
 
 /* --- the genesis --- */
 
-/* Runs the binary's `init`, and returns the default genesis that it writes (the "example"), or NULL.
- * If it ran as root, it leaves a folder that the node's user cannot read or remove, so that is
- * reclaimed. */
+/* Runs the binary's `init`, and returns the default genesis that it writes (the "example"), or
+ * NULL. If it ran as root, it leaves a folder that the node's user cannot read or remove, so that
+ * is reclaimed. */
 static struct state *open_default_genesis(const struct attempt_work *work, char *const *program)
 {
     char path[PROGRAM_PATH_MAX];
@@ -87,8 +87,8 @@ static const struct state_part *find_version(struct state *genesis)
                       "version");
 }
 
-/* Writes the version that the genesis names, as JSON has it between the quotation marks. Returns false
- * if there is no genesis, or it names none. */
+/* Writes the version that the genesis names, as JSON has it between the quotation marks. Returns
+ * false if there is no genesis, or it names none. */
 static bool read_version(struct state *genesis, char version[ATTEMPT_VERSION_MAX])
 {
     struct fault ignored;
@@ -112,8 +112,8 @@ static bool ask_version(const struct attempt_work *work, char *const *program,
     return tells;
 }
 
-/* Hashes the genesis at `from` with this version, or with none, and writes it to `to` unless that is
- * NULL. */
+/* Hashes the genesis at `from` with this version, or with none, and writes it to `to` unless that
+ * is NULL. */
 static bool write_with_version(const char *from, const char *version, const char *to,
                                uint8_t hash[HASH_SIZE], struct fault *fault)
 {
@@ -307,8 +307,8 @@ static bool fetch_genesis_from_node(const struct attempt_work *work, struct sess
            fault_within(work->fault, rpc_endpoint_url(chain_rpc(session_chain(session)), node));
 }
 
-/* Makes a returned genesis that was downloaded name the version of this host's binary, which refuses
- * any other. It stays as it is if that binary does not tell. */
+/* Makes a returned genesis that was downloaded name the version of this host's binary, which
+ * refuses any other. It stays as it is if that binary does not tell. */
 static bool adopt_returned_genesis(const struct attempt_work *work, const char *path,
                                    uint8_t genesis[HASH_SIZE])
 {

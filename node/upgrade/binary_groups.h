@@ -24,8 +24,8 @@ struct binary_groups {
 void binary_groups_add(struct binary_groups *groups, const uint8_t digest[STATEMENT_PROGRAM_SIZE],
                        int64_t power, json_t *validator);
 
-/* Turns the groups into a JSON array, the one with the most voting power first. `ours` is the digest
- * of this node's binary, or NULL. */
+/* Turns the groups into a JSON array, the one with the most voting power first. `ours` is the
+ * digest of this node's binary, or NULL. */
 json_t *binary_groups_finish(struct binary_groups *groups, const uint8_t *ours);
 
 #endif

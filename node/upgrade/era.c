@@ -19,8 +19,8 @@ static bool find_binary(const struct agent *agent, const char *version,
            cosmovisor_binary(&tree, version, path, NULL);
 }
 
-/* Returns the fingerprint of the version's folder or image, or 0 if it has neither. Release 0.3.0 has
- * listed a folder by the inode and time of its binary. */
+/* Returns the fingerprint of the version's folder or image, or 0 if it has neither. Release 0.3.0
+ * has listed a folder by the inode and time of its binary. */
 static uint64_t fingerprint_content(const struct agent *agent, const char *version)
 {
     const struct era_versions *versions = &agent->owner.versions;
@@ -33,9 +33,9 @@ static uint64_t fingerprint_content(const struct agent *agent, const char *versi
     return content == 0 || is_listed_as_file ? file : content;
 }
 
-/* Returns a number that stands for the version that runs, or 0. The operator's commands do not tell what
- * they have installed, so the trial's name has to do; one without a digit, such as "latest", names no
- * particular version. No request is refused by that. */
+/* Returns a number that stands for the version that runs, or 0. The operator's commands do not tell
+ * what they have installed, so the trial's name has to do; one without a digit, such as "latest",
+ * names no particular version. No request is refused by that. */
 static uint64_t fingerprint_running_version(const struct agent *agent)
 {
     const struct life *life = &agent->owner.life;
@@ -46,7 +46,8 @@ static uint64_t fingerprint_running_version(const struct agent *agent)
     return content == 0 && strpbrk(version, "0123456789") ? text_hash(version) : content;
 }
 
-/* Notes that the running version follows the chain. If it is listed by its file, it gets the fingerprint of its content. */
+/* Notes that the running version follows the chain. If it is listed by its file, it gets the
+ * fingerprint of its content. */
 static void note_running_version(struct agent *agent)
 {
     struct owner_record *owner = &agent->owner;

@@ -60,8 +60,8 @@ static void enter_era_if_final(struct halt *halt)
 }
 
 /* Writes the state machine's memory, the validator set and its irrevocable gossip records to the
- * journal and syncs it, after recording a finished attempt in the history and in the era. On failure
- * it sets halt->broken and returns false. */
+ * journal and syncs it, after recording a finished attempt in the history and in the era. On
+ * failure it sets halt->broken and returns false. */
 static bool persist_state(struct halt *halt)
 {
     struct agent *agent = halt->agent;
@@ -258,8 +258,8 @@ void halt_restore_from_journal(struct halt *halt)
 /* Starts the state machine and gossip from the journal alone, if the upgrade is due, the old binary
  * exits at each start and no known chain answers: the others might have continued. If a chain
  * answers after all, the agent begins as usual. A large node takes long to exit, so the core might
- * already run without blocks. If the journal has the halt, it is enough that none can be read: a node
- * on older data answers, and never reaches it. */
+ * already run without blocks. If the journal has the halt, it is enough that none can be read: a
+ * node on older data answers, and never reaches it. */
 static void start_without_chain(struct halt *halt)
 {
     struct agent *agent = halt->agent;

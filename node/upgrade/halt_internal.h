@@ -185,8 +185,8 @@ bool halt_is_launched(const struct halt *halt);
  * node's file can have been reset during an attempt. */
 struct ladder_signed halt_raise_to_copy(const struct halt *halt, const char *chain_id,
                                         struct ladder_signed own);
-/* Returns a sentence on why `retry` cannot give the genesis of a fork without a block the version of a
- * fixed binary, or "" if it can or need not. */
+/* Returns a sentence on why `retry` cannot give the genesis of a fork without a block the version
+ * of a fixed binary, or "" if it can or need not. */
 const char *halt_explain_kept_genesis(const struct halt *halt);
 
 /* These do for an attempt what the functions of steps.h say. */
@@ -228,8 +228,8 @@ void voters_free(struct halt_voters *voices);
 void rehearse_if_due(struct halt *halt);
 /* Ends the rehearsal of an earlier plan, so that a new plan gets its own. */
 void rehearse_forget(struct halt *halt);
-/* Returns how the present binary has failed its latest rehearsal for this plan, or "" if it has not.
- * One that could not run has not failed. */
+/* Returns how the present binary has failed its latest rehearsal for this plan, or "" if it has
+ * not. One that could not run has not failed. */
 const char *rehearse_get_failure(const struct halt *halt);
 /* Starts a child process that computes from this node's genesis the rollback_checksum that the
  * scheduled plan should have, into halt->announced.text. Does nothing if that is running or done,

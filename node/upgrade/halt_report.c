@@ -18,16 +18,18 @@
 #define MISSED_MIN 10 /* blocks in a row, which is more than a restart takes */
 #define LATE_MS 60000 /* after its time, a plan no longer "comes" */
 
-/* Returns what keeps this host from following a halt, apart from the new binary, or "". A patch that hangs cannot show the chain's last
- * block, and is undone only when its trial ends. */
+/* Returns what keeps this host from following a halt, apart from the new binary, or "". A patch
+ * that hangs cannot show the chain's last block, and is undone only when its trial ends. */
 static const char *describe_hindrance(const struct halt *halt)
 {
     if (!*halt->hindrance && guard_is_patch_unreachable(halt->agent))
-        return "a patch is on trial, and its node does not answer; `stagger status` shows the trial";
+        return "a patch is on trial, and its node does not answer; "
+               "`stagger status` shows the trial";
     return halt->hindrance;
 }
 
-/* Returns what this agent tells the others. It is ready only for as long as its node, its home and the new binary are. */
+/* Returns what this agent tells the others. It is ready only for as long as its node, its home and
+ * the new binary are. */
 static struct roll_record get_own_record(const struct halt *halt)
 {
     struct roll_record record = ladder_record(&halt->core);
@@ -38,7 +40,8 @@ static struct roll_record get_own_record(const struct halt *halt)
     return record;
 }
 
-/* Reads what another voter's agent says about this plan now. Returns false if it says nothing, or is silent. */
+/* Reads what another voter's agent says about this plan now. Returns false if it says nothing, or
+ * is silent. */
 static bool read_voter_statement(const struct halt *halt, uint32_t who, struct statement *statement)
 {
     return readiness_read_statement(halt->agent, halt->voters.voters[who].validator,
@@ -175,7 +178,8 @@ static bool has_remote_signer(const struct halt *halt, uint32_t who)
     return read_voter_statement(halt, who, &statement) && (statement.missing & STATEMENT_NO_RETURN);
 }
 
-/* Returns the power of those voters, counting only the ones that have come at least as far as `least`. */
+/* Returns the power of those voters, counting only the ones that have come at least as far as
+ * `least`. */
 static int64_t sum_power_without_return(const struct halt *halt, enum roll_word least)
 {
     int64_t power = 0;
@@ -329,8 +333,8 @@ bool halt_is_ready(const struct halt *halt)
     return halt_is_planned(halt) && !*describe_missing_needs(halt);
 }
 
-/* Builds what this agent's gossip record says about the upgrade. Before the halt that includes
- * what is missing. The new version's genesis is agreed on as a whole, since that shows a wrong binary.
+/* Builds what this agent's gossip record says about the upgrade. Before the halt that includes what
+ * is missing. The new version's genesis is agreed on as a whole, since that shows a wrong binary.
  * Its digest without the version is told only after a fix, for hosts that come with that fix. */
 static struct statement build_own_statement(const struct halt *halt)
 {
@@ -421,8 +425,8 @@ static const char *describe_ladder_state(enum ladder_state state)
 }
 
 /* Writes a warning if the agents could not return from a failed upgrade, or only just. Once enough
- * hosts are ready for it to begin, the others no longer count. The warning about remote signers replaces
- * one about missing agents in `text`, which counts those hosts as able to return. */
+ * hosts are ready for it to begin, the others no longer count. The warning about remote signers
+ * replaces one about missing agents in `text`, which counts those hosts as able to return. */
 static void describe_return(const struct halt *halt, const struct halt_power *count, char *text,
                             size_t size)
 {

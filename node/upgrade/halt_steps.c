@@ -76,8 +76,8 @@ struct ladder_signed halt_raise_to_copy(const struct halt *halt, const char *cha
     return strcmp(copys_id, chain_id) == 0 && ladder_signed_after(copy, own) ? copy : own;
 }
 
-/* Returns whether the node's signing state can be read, and has no vote of this attempt. Under a new
- * id any height could be such a vote, so the signature has to name it. */
+/* Returns whether the node's signing state can be read, and has no vote of this attempt. Under a
+ * new id any height could be such a vote, so the signature has to name it. */
 static bool shows_no_vote(const struct halt *halt, const struct ladder_rung *attempt)
 {
     struct ladder_signed own;
@@ -88,7 +88,8 @@ static bool shows_no_vote(const struct halt *halt, const struct ladder_rung *att
             (attempt->new_id && !attempt_has_signed_on(halt->home, halt->kept.chain_id)));
 }
 
-/* Returns whether neither the node's file, the journal nor the agent's copy has a vote of this attempt. */
+/* Returns whether neither the node's file, the journal nor the agent's copy has a vote of this
+ * attempt. */
 static bool has_signed_nothing(const struct halt *halt, const struct ladder_rung *attempt)
 {
     const struct ladder_signed known = halt_raise_to_copy(halt, get_chain_id(halt, attempt),
@@ -181,9 +182,9 @@ static bool add_binary_arguments(const struct halt *halt, const char *before, st
     return true;
 }
 
-/* Returns whether the attempt's data are made again before a binary gets them, since an earlier one or a
- * snapshot can have changed them. Votes that the network might still need exist only in these data,
- * and keep them. */
+/* Returns whether the attempt's data are made again before a binary gets them, since an earlier one
+ * or a snapshot can have changed them. Votes that the network might still need exist only in these
+ * data, and keep them. */
 static bool needs_fresh_data(const struct halt *halt)
 {
     const struct ladder_rung *attempt = &halt->work.wish.node.rung;
@@ -194,9 +195,9 @@ static bool needs_fresh_data(const struct halt *halt)
            shows_no_vote(halt, attempt);
 }
 
-/* Lets the step adapt the agreed genesis to the new binary, if the operator has the attempt repeated
- * and its validator has signed nothing in it. The first launch takes the genesis as it was agreed. A
- * binary that cannot be run fails in its own step. */
+/* Lets the step adapt the agreed genesis to the new binary, if the operator has the attempt
+ * repeated and its validator has signed nothing in it. The first launch takes the genesis as it was
+ * agreed. A binary that cannot be run fails in its own step. */
 static void add_fix_arguments(const struct halt *halt, struct argv *words)
 {
     const struct ladder_rung *attempt = &halt->work.wish.node.rung;
@@ -316,7 +317,8 @@ bool halt_steps_prepare(struct halt *halt, struct node_step *step, struct fault 
              step->back && has_new_version ? halt->kept.name : "");
     if (step->kind == STEP_STOP)
         sight_forget(agent);
-    /* The way back leads to the version that runs, unless that is on trial and has not worked yet. */
+    /* The way back leads to the version that runs, unless that is on trial and has not worked
+     * yet. */
     if (step->kind == STEP_STOP && !halt->core.memory.begun && !guard_is_new_version_silent(agent))
         return runtime_forget_way_back(agent->runtime, fault);
     if (step->kind != STEP_START)

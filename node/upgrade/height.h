@@ -33,8 +33,8 @@
  *
  *   H1 a REINIT comes only after a STOP that succeeded, and installs only what is due.
  *   H2 there is no STOP while the new binary is missing: the old one at least answers queries.
- *   H3 a switch for a voted plan begins only when upgrade-info.json is whole: the new binary takes its store
- *      upgrades from that file, and might not start without it. */
+ *   H3 a switch for a voted plan begins only when upgrade-info.json is whole: the new binary takes
+ *      its store upgrades from that file, and might not start without it. */
 #ifndef STAGGER_NODE_UPGRADE_HEIGHT_H
 #define STAGGER_NODE_UPGRADE_HEIGHT_H
 
@@ -58,8 +58,8 @@ struct height_facts {
     bool by_hand;   /* it was requested by hand, so no plan stops the old binary at its height */
     bool elsewhere; /* the node's data are elsewhere, so its upgrade-info.json is not seen */
     bool skipped;   /* the node is set to skip the upgrade at that height */
-    bool
-        off; /* the chain has cancelled or postponed that: only a node that cannot go on needs it */
+    /* the chain has cancelled or postponed that: only a node that cannot go on needs it */
+    bool off;
     bool noted;  /* it was there before the height, when the chain could still change its mind */
     bool halted; /* its own settings have stopped it where it is, so it can be changed at once */
     enum height_node node;
@@ -88,7 +88,8 @@ struct height_machine {
 
 enum height_effect {
     HEIGHT_NOTHING,
-    HEIGHT_NOTE, /* note that the node needs the scheduled plan, since no upgrade-info.json says so */
+    /* note that the node needs the scheduled plan, since no upgrade-info.json says so */
+    HEIGHT_NOTE,
     HEIGHT_PASS, /* the node has passed by what it asked for: note that in the tree */
     /* These are asked of the node's owner. */
     HEIGHT_SWITCH,

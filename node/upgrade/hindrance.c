@@ -15,7 +15,8 @@ static void append_sentence(json_t *upgrade, const char *key, const char *senten
     json_set(upgrade, key, json_text(text));
 }
 
-/* Without the key `needs`, `text` says that the binary is missing, and that has to stay in sight. */
+/* Without the key `needs`, `text` says that the binary is missing, and that has to stay in
+ * sight. */
 static void add_hindrance(json_t *upgrade, bool is_proven, const char *sentence)
 {
     if (!is_proven)

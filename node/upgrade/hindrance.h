@@ -8,8 +8,8 @@
 
 struct agent;
 
-/* Adds each hindrance to `text` of an upgrade that is still to come, and to `needs`; or to `warning`
- * if it proves nothing. */
+/* Adds each hindrance to `text` of an upgrade that is still to come, and to `needs`; or to
+ * `warning` if it proves nothing. */
 void hindrance_add_to_report(const struct agent *agent, json_t *upgrade);
 
 /* Returns whether one of those that go to `needs` applies to KIRA's scheduled halt. It reads the

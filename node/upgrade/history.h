@@ -29,7 +29,8 @@
  * NULL with a fault. */
 json_t *history_read(const char *dir, struct fault *fault);
 
-/* Returns whether the entry is of an upgrade at an agreed height, and not of a plan on the chain. */
+/* Returns whether the entry is of an upgrade at an agreed height, and not of a plan on the
+ * chain. */
 bool history_is_agreed(const json_t *entry);
 
 /* Returns whether the chain has cancelled or postponed this upgrade before its height. */

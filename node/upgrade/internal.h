@@ -80,8 +80,9 @@ const struct query_plan *plan_find_latest(const struct agent *agent);
  * Returns NULL if there is none, or if the time of a further halt has come. */
 const struct query_plan *plan_find_passed_switch(const struct agent *agent);
 
-/* Returns whether the chain's answer without a plan shows that this one is cancelled. Once it is due,
- * the others might have carried it out, and a node that is behind might not have heard of it. */
+/* Returns whether the chain's answer without a plan shows that this one is cancelled. Once it is
+ * due, the others might have carried it out, and a node that is behind might not have heard of
+ * it. */
 bool plan_is_cancellation_known(const struct agent *agent, struct instant due);
 
 /* Returns KIRA's scheduled plan, or else a proposed one, of which one that has passed comes first.
@@ -93,7 +94,8 @@ const struct chain_ballot *plan_find_ballot(const struct chain_facts *facts,
 
 /* --- era.c --- */
 
-/* Begins the era of a switch that the chain has passed, and notes the version that follows the chain. */
+/* Begins the era of a switch that the chain has passed, and notes the version that follows the
+ * chain. */
 void era_follow_node(struct agent *agent);
 /* Returns whether the node shows blocks from after the latest upgrade. */
 bool era_has_node_entered(const struct agent *agent);
@@ -103,8 +105,8 @@ bool era_has_running_version(const struct agent *agent);
 bool era_is_running_version_earlier(const struct agent *agent);
 /* Returns the same of this version. */
 bool era_is_version_earlier(const struct agent *agent, const char *version);
-/* Returns whether this version, as runtime_version() would name it, is from an era that has ended. It
- * is not if the node's data are from before the latest upgrade, or the node is set to skip that.
+/* Returns whether this version, as runtime_version() would name it, is from an era that has ended.
+ * It is not if the node's data are from before the latest upgrade, or the node is set to skip that.
  * Neither is a version of which only the name is known. */
 bool era_rules_out_version(const struct agent *agent, const char *version);
 
@@ -142,7 +144,8 @@ void next_binary_prepare(struct agent *agent, const char *name, const char *info
 bool next_binary_is_image_built_here(const struct agent *agent);
 /* Returns whether the folder of version `name` has a download for a different plan of that name. */
 bool next_binary_is_outdated(const struct agent *agent, const char *name);
-/* Returns whether the ready file of version `name` was downloaded for a plan, or has the checksum of this one. */
+/* Returns whether the ready file of version `name` was downloaded for a plan, or has the checksum
+ * of this one. */
 bool next_binary_is_from_plan(const struct agent *agent, const char *name);
 /* Returns the version or image that the turn installs; "" only restarts the node. */
 const char *next_binary_get_target(const struct agent *agent);
@@ -161,13 +164,14 @@ struct node_height {
 MUST_CHECK bool node_height_open(struct agent *agent, struct fault *fault);
 /* Cancels any open request for the node's heights, and frees the timer. */
 void node_height_close(struct agent *agent);
-/* Returns the best known height of the chain, or 0. Before it exited, the node might have reported a
- * later block than the feed has read. */
+/* Returns the best known height of the chain, or 0. Before it exited, the node might have reported
+ * a later block than the feed has read. */
 uint64_t node_height_estimate_head(const struct agent *agent);
 /* Returns how far the old version has come once a halt is due, or HEIGHT_NONE. One that has exited
  * since then might have reached the halt unseen. */
 struct height node_height_find_reached(const struct agent *agent);
-/* Returns how many blocks the node can lack of a chain that has halted at `due`, at twice its pace. */
+/* Returns how many blocks the node can lack of a chain that has halted at `due`, at twice its
+ * pace. */
 uint64_t node_height_bound_missed_blocks(const struct agent *agent, struct instant due);
 /* Sets the timer for the next poll of the node. */
 void node_height_schedule_poll(struct agent *agent);
@@ -239,7 +243,8 @@ struct upgrade_at_height {
     int64_t heard_ms; /* when the node answered last; in the beginning, when it was looked at */
     uint64_t shown;   /* its latest block, */
     int64_t shown_ms; /* since then */
-    /* Of the version that is installed for it: its file as last seen and since when, and since when its node answers. */
+    /* Of the version that is installed for it: its file as last seen and since when, and since when
+     * its node answers. */
     uint64_t seen_file;
     int64_t seen_ms, answers_ms;
     bool is_stuck;          /* the node has to be restarted as it is */
@@ -260,7 +265,8 @@ void at_height_close(struct agent *agent);
 void at_height_poll(void *agent);
 /* Passes an event of this plan to the life of the version. */
 void at_height_note(struct agent *agent, enum life_event event, const struct height_plan *plan);
-/* Has `target` installed at once for the upgrade that is due or fails, in place of the plan's version. */
+/* Has `target` installed at once for the upgrade that is due or fails, in place of the plan's
+ * version. */
 MUST_CHECK bool at_height_name_version(struct agent *agent, const char *target,
                                        struct fault *fault);
 /* Do what upgrade_prepare_step() and upgrade_end_change() say (steps.h). */
@@ -286,7 +292,8 @@ static inline bool at_height_is_overruled(const struct agent *agent)
 
 /* --- at_height_report.c --- */
 
-/* Returns why the upgrade's version fails here by this verdict, NULL if nothing is wrong with it, or "" if that is not known yet. */
+/* Returns why the upgrade's version fails here by this verdict, NULL if nothing is wrong with it,
+ * or "" if that is not known yet. */
 const char *at_height_explain_verdict(const struct agent *agent, enum verdict verdict);
 
 /* Returns whether the latest switch to the new binary has failed, or that binary fails here. */
@@ -354,12 +361,14 @@ struct upgrade_rolling {
 void rolling_restore_state(struct agent *agent);
 /* Updates node.missed: the upgrade whose halt this node has missed. */
 void rolling_detect_missed_halt(struct agent *agent);
-/* Forgets a rolling upgrade whose plan no longer stands. Before that, it completes the records of an
- * earlier release, which have no fingerprint. */
+/* Forgets a rolling upgrade whose plan no longer stands. Before that, it completes the records of
+ * an earlier release, which have no fingerprint. */
 void rolling_check_plan(struct agent *agent);
-/* Has the turn requested again, if its request for this plan has ended and the plan is still the same. */
+/* Has the turn requested again, if its request for this plan has ended and the plan is still the
+ * same. */
 void rolling_repeat_request(struct agent *agent, uint64_t plan);
-/* Returns whether the rolling upgrade's folder has the download for a different plan of its name. */
+/* Returns whether the rolling upgrade's folder has the download for a different plan of its
+ * name. */
 bool rolling_has_withdrawn_binary(const struct agent *agent);
 /* Saves a new rolling upgrade, as the chain reports, and checks the disk space for the backup while
  * one is pending. */
@@ -425,12 +434,14 @@ struct standing_plans {
     int64_t height; /* of that answer; 0: its node has not said */
 };
 
-/* Returns whether the chain's plans come from a node that is behind what the agent has seen before. */
+/* Returns whether the chain's plans come from a node that is behind what the agent has seen
+ * before. */
 bool plan_requests_is_answer_stale(const struct agent *agent);
-/* Ends the requests of a plan that no longer stands, and cancels their turn unless it has others. */
+/* Ends the requests of a plan that no longer stands, and cancels their turn unless it has
+ * others. */
 void plan_requests_poll(struct agent *agent);
-/* Does that when the turn has stopped the node. It also ends a request if no node has reported the plans
- * since the agent's start; that one is repeated. */
+/* Does that when the turn has stopped the node. It also ends a request if no node has reported the
+ * plans since the agent's start; that one is repeated. */
 void plan_requests_check_before_install(struct agent *agent);
 
 /* --- confirmed.c --- */

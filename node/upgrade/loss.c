@@ -67,7 +67,8 @@ bool loss_awaits_export(const struct agent *agent)
            zclock_mono() - upgrade->loss.exported_ms < EXPORT_AWAITED_MS;
 }
 
-/* If a third of the validators have later blocks, the fault is this host's, and no return is near. */
+/* If a third of the validators have later blocks, the fault is this host's, and no return is
+ * near. */
 bool loss_is_return_held(const struct agent *agent)
 {
     const struct halt *halt = &agent->upgrade->halt;
@@ -262,7 +263,8 @@ void loss_record_if_final(struct halt *halt)
     plan_notes_put(notes, "lost", all, NULL);
 }
 
-/* Follows the data of each loss: the next upgrade moves them aside, and the operator removes them. */
+/* Follows the data of each loss: the next upgrade moves them aside, and the operator removes
+ * them. */
 static void follow_kept_data(struct plan_notes *notes, const char *home)
 {
     json_t *all = json_deep_copy(plan_notes_get(notes, "lost")), *loss;

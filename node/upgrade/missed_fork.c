@@ -9,7 +9,8 @@
 
 #define GOSSIP_MS 20000 /* in which a new agent hears the others */
 
-/* Returns whether the node with this status has blocks of a chain that has begun after the plan's time. */
+/* Returns whether the node with this status has blocks of a chain that has begun after the plan's
+ * time. */
 static bool is_on_next_chain(const struct halt *halt, const struct reply_status *status)
 {
     const struct agent *agent = halt->agent;

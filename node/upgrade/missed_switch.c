@@ -125,7 +125,8 @@ static bool is_installed(const struct agent *agent, const struct query_plan *pla
     return strcmp(runtime_version(agent->runtime), plan->name) == 0;
 }
 
-/* Returns the switch that the node has missed, or NULL. Sets *is_guess if the node only keeps exiting. */
+/* Returns the switch that the node has missed, or NULL. Sets *is_guess if the node only keeps
+ * exiting. */
 static const struct query_plan *find_missed_switch(struct agent *agent, struct query_plan *room,
                                                    bool *is_guess)
 {

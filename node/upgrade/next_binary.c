@@ -130,8 +130,8 @@ static int64_t estimate_time_left_ms(const struct agent *agent)
                : 0;
 }
 
-/* Has the version of upgrade `name` compared with the running one. The image of a container that starts
- * its binary from a volume says nothing about that. */
+/* Has the version of upgrade `name` compared with the running one. The image of a container that
+ * starts its binary from a volume says nothing about that. */
 static void compare_with_running(const struct agent *agent, const char *name)
 {
     const struct next_binary *program = &agent->upgrade->program;

@@ -204,8 +204,8 @@ static void report_attempt_progress(struct halt *halt, const struct reply_status
 
 /* --- requests to the node --- */
 
-/* Passes the node's height to the state machine of an upgrade with a halt. An upgrade at a height is
- * woken when the node begins or ceases to answer. */
+/* Passes the node's height to the state machine of an upgrade with a halt. An upgrade at a height
+ * is woken when the node begins or ceases to answer. */
 static void on_node_seen(struct agent *agent, enum sight_news news,
                          const struct reply_status *status)
 {

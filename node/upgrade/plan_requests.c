@@ -35,7 +35,8 @@ static void update_standing_plans(struct agent *agent)
 /* --- ending a request --- */
 
 /* Returns whether the turn's requests can end now. An installation that has begun is finished or
- * rolled back like any other. While a maintenance pauses, `cancel` would end that in their place. */
+ * rolled back like any other. While a maintenance pauses, `cancel` would end that in their
+ * place. */
 static bool can_end_requests(const struct coord_memory *m)
 {
     bool is_pausing = m->state == COORD_PAUSING || m->state == COORD_PAUSED;

@@ -112,8 +112,8 @@ static int64_t estimate_cancellation_ms(const struct chain_facts *facts, int64_t
                              block_ms);
 }
 
-/* Returns a proposal that would cancel the plan before it is due, or NULL. One that has passed comes
- * first. sekaid cancels the scheduled plan whatever name the proposal has. */
+/* Returns a proposal that would cancel the plan before it is due, or NULL. One that has passed
+ * comes first. sekaid cancels the scheduled plan whatever name the proposal has. */
 static const struct query_plan *find_cancellation_before(const struct chain_facts *facts,
                                                          struct instant due, int64_t last_height)
 {

@@ -156,8 +156,8 @@ static void write_way_out(FILE *out, const struct prospect *prospect)
         fputs("; it is too late to cancel the plan", out);
 }
 
-/* A pager shows only the first words, so the command follows the worst cause. If the chain stops for
- * good, the hosts do not matter. */
+/* A pager shows only the first words, so the command follows the worst cause. If the chain stops
+ * for good, the hosts do not matter. */
 static void write_causes(FILE *out, const struct prospect *prospect, const char *hint)
 {
     bool needs_way_out = get_shown_answer(prospect) == OUTLOOK_WILL_NOT;

@@ -83,7 +83,8 @@ struct voice {
     struct statement statement;
 };
 
-/* Returns how old the record is. One that a third agent has passed on can be much older than its arrival, and then its head shows that. */
+/* Returns how old the record is. One that a third agent has passed on can be much older than its
+ * arrival, and then its head shows that. */
 static int64_t measure_record_age_ms(const struct agent *agent, uint32_t member,
                                      const struct record *record)
 {

@@ -28,8 +28,9 @@ void readiness_add_sums(const struct agent *agent, json_t *upgrade);
 /* Returns the key readiness as a new object, or NULL. Without gossip only this host is known. */
 json_t *readiness_count(const struct agent *agent, const json_t *upgrade);
 
-/* Reads what a validator's agent says now about the plan with this id, of any kind of upgrade. Returns false, with the word ROLL_SILENT, if
- * it says nothing about it, or has been silent for long (coord/source.h). */
+/* Reads what a validator's agent says now about the plan with this id, of any kind of upgrade.
+ * Returns false, with the word ROLL_SILENT, if it says nothing about it, or has been silent for
+ * long (coord/source.h). */
 bool readiness_read_statement(const struct agent *agent, const uint8_t address[ADDRESS_SIZE],
                               const uint8_t plan[STATEMENT_PLAN_SIZE], struct statement *statement);
 

@@ -81,7 +81,8 @@ static const char *describe_turn(const struct agent *agent)
     if (m->errand == ERRAND_REBOOT || m->state == COORD_OFFLINE)
         return "its turn is requested, or in progress";
     if (request ? request->stage == REQUEST_FAILED : m->failed)
-        return "its turn failed: `stagger explain` shows why, and `stagger reboot --to` requests the next one";
+        return "its turn failed: `stagger explain` shows why, "
+               "and `stagger reboot --to` requests the next one";
     return "it was installed here in its turn";
 }
 
@@ -196,8 +197,8 @@ static bool is_binary_checked(const struct agent *agent, const json_t *object)
            ready_get_change(program->ready) == FETCH_AS_PREPARED;
 }
 
-/* Adds a warning to the description of an upgrade that is still to come, if its version is the one that
- * runs. */
+/* Adds a warning to the description of an upgrade that is still to come, if its version is the one
+ * that runs. */
 static void warn_if_unchanged(const struct agent *agent, json_t *object)
 {
     const struct upgrade *upgrade = agent->upgrade;

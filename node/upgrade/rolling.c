@@ -4,7 +4,8 @@
  *     plan --> SEEN --(upgrade.mode = auto, or `stagger upgrade go`)--> turn requested --> ASKED
  *
  * The turn is requested once for each plan. The core decides how it goes, and a version that was
- * given up is not requested again. A plan that changes in any way is a new one, and starts at SEEN. */
+ * given up is not requested again. A plan that changes in any way is a new one, and starts at
+ * SEEN. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -68,7 +69,8 @@ static uint64_t compute_fingerprint(const struct upgrade_rolling *rolling)
     return plan_combine_fingerprint(rolling->name, rolling->time_s, rolling->content);
 }
 
-/* Returns whether the plan has the name and time of the rolling upgrade, even of a withdrawn one. */
+/* Returns whether the plan has the name and time of the rolling upgrade, even of a withdrawn
+ * one. */
 static bool has_name_and_time(const struct upgrade_rolling *rolling, const struct query_plan *plan)
 {
     const char *name = rolling->stage == ROLLING_GONE ? rolling->withdrawn : rolling->name;
@@ -76,8 +78,8 @@ static bool has_name_and_time(const struct upgrade_rolling *rolling, const struc
            strcmp(name, plan->name) == 0;
 }
 
-/* Forgets a plan that the node has left behind: one from before the present era, whose version would
- * be a downgrade, or a halt that it only seemed to have missed. */
+/* Forgets a plan that the node has left behind: one from before the present era, whose version
+ * would be a downgrade, or a halt that it only seemed to have missed. */
 static void forget_passed_plan(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
@@ -140,8 +142,8 @@ void rolling_check_plan(struct agent *agent)
     if (agent_chain_time(agent).ms < rolling->time_s * 1000)
         agent_say(agent, LEVEL_INFO, "upgrade %.60s was %s", rolling->name,
                   agent_facts(agent)->next.present ? "replaced by another plan" : "cancelled");
-    if (rolling->stage ==
-        ROLLING_CHANGED) /* the binary in place might be of a still earlier plan */
+    /* the binary in place might be of a still earlier plan */
+    if (rolling->stage == ROLLING_CHANGED)
         rolling->content = OTHER_CONTENT;
     memcpy(rolling->withdrawn, rolling->name, sizeof rolling->name);
     rolling->name[0] = '\0';
@@ -149,8 +151,9 @@ void rolling_check_plan(struct agent *agent)
     save_rolling_state(agent);
 }
 
-/* Returns the plan that this node installs in a turn, or NULL: one whose halt it has missed, or else
- * a rolling one. One that has taken effect counts if it is known, or keeps this validator out of the set. */
+/* Returns the plan that this node installs in a turn, or NULL: one whose halt it has missed, or
+ * else a rolling one. One that has taken effect counts if it is known, or keeps this validator out
+ * of the set. */
 static const struct query_plan *find_plan_for_turn(const struct agent *agent)
 {
     const struct query_plan *current = &agent_facts(agent)->current;
@@ -241,7 +244,8 @@ bool rolling_has_withdrawn_binary(const struct agent *agent)
 }
 
 /* Returns whether the version that would be installed might be that of an earlier plan of the same
- * name. An image that the plan names is not, and neither is a file that is known to be the plan's. */
+ * name. An image that the plan names is not, and neither is a file that is known to be the
+ * plan's. */
 static bool might_install_earlier_binary(const struct agent *agent)
 {
     const struct upgrade *upgrade = agent->upgrade;
@@ -253,7 +257,8 @@ static bool might_install_earlier_binary(const struct agent *agent)
            !next_binary_is_from_plan(agent, upgrade->rolling.name);
 }
 
-/* Returns whether the node's unit is seen to start a different version, and no turn could change that. */
+/* Returns whether the node's unit is seen to start a different version, and no turn could change
+ * that. */
 static bool lacks_installer(const struct agent *agent)
 {
     const struct runtime_driver *driver = runtime_traits(agent->runtime);

@@ -16,7 +16,8 @@ struct node_step {
 /* Adds to the sight how far an upgrade with a halt is. */
 void upgrade_add_sight(const struct agent *agent, struct owner_sight *sight);
 
-/* Fills in all of `step` but its kind, and the plan in the runtime's facts. The step must not run if this fails. */
+/* Fills in all of `step` but its kind, and the plan in the runtime's facts. The step must not run
+ * if this fails. */
 MUST_CHECK bool upgrade_prepare_step(struct agent *agent, struct node_step *step,
                                      struct fault *fault);
 
@@ -28,7 +29,8 @@ void upgrade_interrupt_work(struct agent *agent);
 /* Records that the step has succeeded. Returns false if it must count as failed after all. */
 MUST_CHECK bool upgrade_note_step(struct agent *agent);
 
-/* Takes the result of a change. With `is_late` it has failed because the journal cannot be written. */
+/* Takes the result of a change. With `is_late` it has failed because the journal cannot be
+ * written. */
 void upgrade_end_change(struct agent *agent, const struct owner_change *change, bool ok,
                         bool is_late, const char *text);
 

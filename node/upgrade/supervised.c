@@ -19,7 +19,8 @@ static bool has_unseen_node_exited(const struct agent *agent)
            !databases_are_locked(agent->upgrade->program.tree.home);
 }
 
-/* Returns whether the driver has seen the node exit by itself, and it has not run for long since. */
+/* Returns whether the driver has seen the node exit by itself, and it has not run for long
+ * since. */
 static bool has_seen_node_exited(const struct agent *agent)
 {
     int64_t exited_ms = agent->upgrade->at_height.supervised.exited_ms;

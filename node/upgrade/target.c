@@ -17,7 +17,8 @@
 #define OVERRULE                                                                                   \
     "pass --force if the network has skipped that upgrade, or the data are from before it"
 
-/* Returns whether `target` is the plan's name in any case, or the image that is installed for it. */
+/* Returns whether `target` is the plan's name in any case, or the image that is installed for
+ * it. */
 static bool is_version_of_plan(const struct agent *agent, const char *name, const char *target)
 {
     char image[RUNTIME_TARGET_MAX];
@@ -87,8 +88,8 @@ static bool is_reserved_for_halt(const struct agent *agent, const char *target)
              agent_chain_time(agent).ms >= chain_upgrade_time(plan).ms);
 }
 
-/* Returns whether `target` is the version for an agreed height that is still to come, and writes why
- * it has to wait. */
+/* Returns whether `target` is the version for an agreed height that is still to come, and writes
+ * why it has to wait. */
 static bool is_reserved_for_agreed_height(const struct agent *agent, const char *target, char *text,
                                           size_t size)
 {
@@ -127,9 +128,9 @@ bool target_is_early(const struct agent *agent, const char *target, bool is_forc
                  voted);
         return true;
     }
+    /* what is missing for it is said by the upgrade */
     if (!plan_find_scheduled(agent, METHOD_AT_HEIGHT) ||
-        !is_version_of_plan(agent, facts->next.name, target) ||
-        agent->follow.halted) /* what is missing for it is said by the upgrade */
+        !is_version_of_plan(agent, facts->next.name, target) || agent->follow.halted)
         return false;
     snprintf(text, size,
              "upgrade %.60s is scheduled for height %" PRId64 ", and its version refuses to run "
@@ -151,11 +152,11 @@ bool target_is_obsolete(const struct agent *agent, const char *target, char *tex
           (in_tree && upgrade_info_is_version_outdated(&tree, target, &since))) ||
         halt_settings_skip_height(agent->settings, since.height))
         return false;
-    snprintf(
-        text, size,
-        "%.60s is from before upgrade %.60s, and the chain cannot run with it any more: "
-        "`stagger reboot` restarts the present version, and `stagger reboot --to` installs a newer one; " OVERRULE,
-        target, since.name);
+    snprintf(text, size,
+             "%.60s is from before upgrade %.60s, and the chain cannot run with it any more: "
+             "`stagger reboot` restarts the present version, and `stagger reboot --to` "
+             "installs a newer one; " OVERRULE,
+             target, since.name);
     return true;
 }
 
@@ -222,7 +223,8 @@ bool target_overrules(const struct agent *agent, const char *target, bool is_for
                          era_is_version_earlier(agent, target));
 }
 
-/* Returns the last block of a node that halt-height or halt-time has stopped, if `target` can be installed there; otherwise 0. */
+/* Returns the last block of a node that halt-height or halt-time has stopped, if `target` can be
+ * installed there; otherwise 0. */
 static uint64_t find_halt_for(const struct agent *agent, const char *target,
                               struct cosmovisor *tree)
 {

@@ -27,9 +27,11 @@ bool target_is_awaited(const struct agent *agent);
 /* Returns whether an upgrade at a height counts as failed for a request with --force: a step has
  * failed, or its version exits or does not answer, even if it might be migrating. */
 bool target_has_upgrade_failed(const struct agent *agent);
-/* Returns whether the request then puts an earlier version in the upgrade's place (`can-overrule`), or takes that back. */
+/* Returns whether the request then puts an earlier version in the upgrade's place (`can-overrule`),
+ * or takes that back. */
 bool target_overrules(const struct agent *agent, const char *target, bool is_forced);
-/* Returns whether either holds: the request names the version of an upgrade that awaits one, or overrules it. */
+/* Returns whether either holds: the request names the version of an upgrade that awaits one, or
+ * overrules it. */
 bool target_is_for_upgrade(const struct agent *agent, const char *target, bool is_forced);
 
 /* Returns whether `target` is the version of a plan that the nodes install in turns. */
@@ -39,7 +41,8 @@ bool target_is_rolling(const struct agent *agent, const char *target);
  * place, and writes the reason to `text`. */
 bool target_is_file_blocked(const struct agent *agent, const char *target, char *text, size_t size);
 
-/* Returns whether an upgrade awaits a version or is overruled, or halt-height or halt-time has stopped the node for an agreed release. */
+/* Returns whether an upgrade awaits a version or is overruled, or halt-height or halt-time has
+ * stopped the node for an agreed release. */
 bool target_needs_no_turn(const struct agent *agent, const char *target, bool is_forced);
 /* Has such a target installed at once, as an upgrade at the node's height. It has no rollback. */
 MUST_CHECK bool target_install(struct agent *agent, const char *target, bool is_forced,

@@ -132,7 +132,8 @@ static bool confirm_upgrade(struct agent *agent, struct fault *fault)
     return true;
 }
 
-/* Returns the proposal that `go` confirms now, or NULL. A scheduled plan that needs it comes first. */
+/* Returns the proposal that `go` confirms now, or NULL. A scheduled plan that needs it comes
+ * first. */
 static const struct query_plan *find_proposal_to_confirm(const struct agent *agent)
 {
     const struct halt *halt = &agent->upgrade->halt;

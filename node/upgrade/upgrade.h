@@ -40,7 +40,8 @@ void upgrade_restore_state(struct agent *agent);
 void upgrade_poll(struct agent *agent);
 
 /* Takes note that a step of a turn has succeeded, before the core begins the next one. After a
- * stop, this can cancel the turn: a plan's version is installed only while that plan is known to stand. */
+ * stop, this can cancel the turn: a plan's version is installed only while that plan is known to
+ * stand. */
 void upgrade_note_turn_step(struct agent *agent, enum coord_step_kind step);
 
 /* Handles new records from the other agents. `first` means that gossip has just begun. */

@@ -112,7 +112,8 @@ static bool runs_current_plan(const struct agent *agent)
 }
 
 /* Returns whether the node is known not to run the current plan. Where the driver does not know a
- * version by the plan's name, the request for it shows that. Without one the operator is trusted. */
+ * version by the plan's name, the request for it shows that. Without one the operator is
+ * trusted. */
 static bool lacks_current_version(const struct agent *agent)
 {
     if (runs_current_plan(agent))
@@ -124,8 +125,8 @@ static bool lacks_current_version(const struct agent *agent)
            request && !request_has_succeeded(request);
 }
 
-/* Returns whether this node itself has executed the switch that awaits its verdict, and no version of
- * the plan's name is installed. A binary that has the plan's handler does not halt for it. */
+/* Returns whether this node itself has executed the switch that awaits its verdict, and no version
+ * of the plan's name is installed. A binary that has the plan's handler does not halt for it. */
 static bool is_switch_in_doubt(const struct agent *agent)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
@@ -136,7 +137,8 @@ static bool is_switch_in_doubt(const struct agent *agent)
            history_match_version(plan, get_running_version(agent)) != HISTORY_SAME_VERSION;
 }
 
-/* Returns whether the node has been asked for its version since it has executed the current plan. */
+/* Returns whether the node has been asked for its version since it has executed the current
+ * plan. */
 static bool is_reported_version_recent(const struct agent *agent)
 {
     const struct node_sight *node = &agent->sight;
@@ -145,8 +147,8 @@ static bool is_reported_version_recent(const struct agent *agent)
                           : node->is_version_current;
 }
 
-/* Returns whether the version from before the switch has executed it, and is known not to be the plan's:
- * by its number, or because it has replaced the plan's. */
+/* Returns whether the version from before the switch has executed it, and is known not to be the
+ * plan's: by its number, or because it has replaced the plan's. */
 static bool was_switch_passed_over(const struct agent *agent)
 {
     const struct query_plan *plan = &chain_facts(agent->chain)->current;

@@ -129,7 +129,8 @@ static const struct upgrade_image *find_image(const struct agent *agent, const c
 }
 
 /* Returns the readiness of a version for a cosmovisor inside the container, which follows a plan by
- * itself. READY_NOTHING means that the image decides: there is none, or an entry point fills its folders. */
+ * itself. READY_NOTHING means that the image decides: there is none, or an entry point fills its
+ * folders. */
 static enum ready_state find_in_inner_tree(const struct agent *agent, const char *name)
 {
     struct cosmovisor tree = {.home = ""};
@@ -286,7 +287,8 @@ enum ready_state versions_get_readiness(const struct agent *agent, const char **
         *text =
             inner == READY_OK
                 ? "its binary is in the folder of the container's cosmovisor, which switches to it"
-                : "the container's cosmovisor lacks its binary in cosmovisor/upgrades on the volume";
+                : "the container's cosmovisor lacks its binary in "
+                  "cosmovisor/upgrades on the volume";
         return inner;
     }
     if (get_kind(agent) == VERSIONS_AS_IMAGES) {

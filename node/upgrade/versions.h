@@ -34,8 +34,9 @@ bool versions_are_switched(const struct settings *settings, struct fault *fault)
 /* Returns when the node's upgrade-info.json was written, or 0 if there is none. */
 int64_t versions_read_asked_ns(const struct agent *agent);
 
-/* Returns the plan that the node needs, by that file or else by the record, if it has been neither installed nor passed.
- * `is_needed` means that the node's output asks for an upgrade, as after a restore by hand. */
+/* Returns the plan that the node needs, by that file or else by the record, if it has been neither
+ * installed nor passed. `is_needed` means that the node's output asks for an upgrade, as after a
+ * restore by hand. */
 struct height_plan versions_read_pending(struct agent *agent, bool is_needed);
 
 /* Returns whether the version for this plan has been installed. */
@@ -56,8 +57,8 @@ uint64_t versions_fingerprint(const struct agent *agent, const char *name);
 /* Checks what the switch needs on the host besides the version and room for the backup. */
 MUST_CHECK bool versions_check_host(const struct agent *agent, struct fault *fault);
 
-/* Checks that a new image would change the binary, if the next upgrade is at an agreed height. Nothing
- * else would keep the old one from running past it. */
+/* Checks that a new image would change the binary, if the next upgrade is at an agreed height.
+ * Nothing else would keep the old one from running past it. */
 MUST_CHECK bool versions_check_image_matters(const struct agent *agent, struct fault *fault);
 
 /* Returns whether the next version is ready, and the explanation in `text`. */

@@ -32,8 +32,8 @@ void page_state_destroy(struct page_state **slot)
     *slot = NULL;
 }
 
-/* Returns a new object like this one, without the members that are null, at any depth of objects. In
- * a merge patch null removes a member, so a state cannot have it as a value. */
+/* Returns a new object like this one, without the members that are null, at any depth of objects.
+ * In a merge patch null removes a member, so a state cannot have it as a value. */
 /* NOLINTNEXTLINE(misc-no-recursion): the program builds the state, a few levels deep. */
 static json_t *copy_without_nulls(json_t *object)
 {

@@ -1,6 +1,7 @@
 /* Makes untrusted text, in any script, safe to show on a terminal. Control characters, invisible
  * characters, direction marks and bytes that are not UTF-8 become '?'. Text that does not fit is
- * cut between characters and ends in "...". Passwords and tokens in URLs are hidden (url_secret.h). */
+ * cut between characters and ends in "...". Passwords and tokens in URLs are hidden
+ * (url_secret.h). */
 #ifndef STAGGER_PROTO_BASE_SHOWN_H
 #define STAGGER_PROTO_BASE_SHOWN_H
 

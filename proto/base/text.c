@@ -42,7 +42,8 @@ const char *text_foreign(const char *text, size_t size)
     if (size >= TAR_AT + 5 && memcmp(text + TAR_AT, "ustar", 5) == 0)
         return "it is a tar archive; unpack it with tar -xf, and name the file that was in it";
     if (size >= 10 && memcmp(text, "BZh", 3) == 0 && memcmp(text + 4, "1AY&SY", 6) == 0)
-        return "it is packed with bzip2; unpack it with bunzip2"; /* checked at length, as a passphrase can start with BZh */
+        /* checked at length, as a passphrase can start with BZh */
+        return "it is packed with bzip2; unpack it with bunzip2";
     for (size_t i = 0; i < sizeof file_signatures / sizeof file_signatures[0]; i++)
         if (size >= file_signatures[i].size &&
             memcmp(text, file_signatures[i].bytes, file_signatures[i].size) == 0)

@@ -12,7 +12,8 @@
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define KEY_MIN 20
 
-/* Replaces `length` bytes at `at`, where `end` is the last byte of the room. Returns what follows. */
+/* Replaces `length` bytes at `at`, where `end` is the last byte of the room. Returns what
+ * follows. */
 static char *mask_bytes(char *at, size_t length, const char *end)
 {
     size_t room = (size_t)(end - at), rest = strlen(at + length);
@@ -24,8 +25,9 @@ static char *mask_bytes(char *at, size_t length, const char *end)
     return at + stars;
 }
 
-/* Returns the length of user and password. A password with a bare "/" or "#" is found by the port that it would leave: it is no number.
- * Otherwise only the host's part counts, so that no URL can hide where it leads. */
+/* Returns the length of user and password. A password with a bare "/" or "#" is found by the port
+ * that it would leave: it is no number. Otherwise only the host's part counts, so that no URL can
+ * hide where it leads. */
 static size_t measure_login(const char *host)
 {
     size_t authority = strcspn(host, "/?#" URL_ENDS), length = 0;

@@ -156,8 +156,8 @@ bool value_refuse(const char *text, const char *wanted, const char *const *words
     char what[TEXT_ODD_MAX];
     if (!*text)
         return input_fail(error, "it is empty; expected %s%s", wanted, hint.text);
-    if (has_only_allowed_bytes(text, 0xff, '\0') &&
-        text_odd(text, false, what)) /* it can look just like what is expected */
+    /* it can look just like what is expected */
+    if (has_only_allowed_bytes(text, 0xff, '\0') && text_odd(text, false, what))
         return input_fail(error, "%s; expected %s%s", what, wanted, hint.text);
     return input_fail(error, "'%s' is not accepted; expected %s%s", input_quote(text, quoted),
                       wanted, hint.text);

@@ -76,7 +76,8 @@ struct chain_driver {
      * and joins. */
     const struct query_chain *query;
     enum chain_kind kind;
-    /* The query for an upgrade that validators have signalled, as on Celestia. It goes with CHAIN_PROPOSALS. */
+    /* The query for an upgrade that validators have signalled, as on Celestia. It goes with
+     * CHAIN_PROPOSALS. */
     const char *signal_path;
 
     /* The chain produces blocks even without transactions. */
@@ -124,10 +125,11 @@ struct chain_driver {
 #define CHAIN_CHOICE (&(CHAIN_DRIVERS(CHAIN_OR))[1])
 
 #define CHAIN_DECLARE(name) extern const struct chain_driver chain_##name;
+/* ends with NULL, as chain_names does */
 CHAIN_DRIVERS(CHAIN_DECLARE)
 #undef CHAIN_DECLARE
 
-extern const struct chain_driver *const chain_drivers[]; /* ends with NULL, as chain_names does */
+extern const struct chain_driver *const chain_drivers[];
 extern const char *const chain_names[];
 
 /* Returns the driver with this name, or NULL. */

@@ -1,5 +1,6 @@
-/* The driver for any Cosmos SDK chain, which only reads blocks, the validator set, the
- * upgrade plan and proposals for one. Validators there cannot pause, so no transaction is sent and no key is needed. */
+/* The driver for any Cosmos SDK chain, which only reads blocks, the validator set, the upgrade plan
+ * and proposals for one. Validators there cannot pause, so no transaction is sent and no key is
+ * needed. */
 #include "proto/chain/chain.h"
 
 static const struct chain_advice codes[] = {

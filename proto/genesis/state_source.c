@@ -316,10 +316,10 @@ static bool unwrap_rpc_reply(struct state *s, uint64_t *at, struct fault *fault)
         return true;
     }
     if (!genesis && !result && find_member_offset(s, *at, "error", fault))
-        return fault_set(
-            fault,
-            "%.200s: it is a node's refusal, not its genesis; a large genesis comes in parts: " CHUNKS,
-            s->path);
+        return fault_set(fault,
+                         "%.200s: it is a node's refusal, not its genesis; "
+                         "a large genesis comes in parts: " CHUNKS,
+                         s->path);
     if (!genesis)
         return true;
     uint64_t end = genesis;

@@ -6,8 +6,8 @@
 
 #include "proto/gossip/record_internal.h"
 
-#define SIZE                                                                                       \
-    (STATEMENT_PLAN_SIZE + 4 + 8 + 8 + HASH_SIZE + HASH_SIZE + STATEMENT_PROGRAM_SIZE) /* 108 */
+/* 108 */
+#define SIZE (STATEMENT_PLAN_SIZE + 4 + 8 + 8 + HASH_SIZE + HASH_SIZE + STATEMENT_PROGRAM_SIZE)
 
 _Static_assert(SIZE <= RECORD_VERDICT_MAX, "a record has room for a statement");
 

@@ -54,9 +54,9 @@ struct statement {
     uint8_t missing; /* enum statement_missing */
     /* The hash of the binary for this attempt; all zero if there is none yet. */
     uint8_t program[STATEMENT_PROGRAM_SIZE];
-    /* The hash of a returned genesis, or of one that was adapted to a fixed binary, without the version
-     * that it names; or all zero. Each release of sekaid demands its own there, and stores none. Agents
-     * of 0.2.0 neither send nor read this. */
+    /* The hash of a returned genesis, or of one that was adapted to a fixed binary, without the
+     * version that it names; or all zero. Each release of sekaid demands its own there, and stores
+     * none. Agents of 0.2.0 neither send nor read this. */
     uint8_t state[HASH_SIZE];
 };
 

@@ -82,8 +82,8 @@ static void take_missing_texts(const Cosmos__UpgradeContent *content,
         QUERY_SAY(content->description, proposal->summary);
 }
 
-/* Applies messages to `proposal` in their order. The chain holds one plan, so the last message about
- * it decides. */
+/* Applies messages to `proposal` in their order. The chain holds one plan, so the last message
+ * about it decides. */
 static void apply_messages(struct arena *arena, Cosmos__Any *const *messages, size_t count,
                            unsigned wrappers, struct query_proposal *proposal)
 {
@@ -176,7 +176,8 @@ bool query_signal_read(const uint8_t *bytes, size_t size, struct query_signal *o
     return reply != NULL;
 }
 
-/* Returns whether a page in reverse lacks the proposal whose id is its key. From SDK 0.50.0 to 0.50.8, it begins after that one. */
+/* Returns whether a page in reverse lacks the proposal whose id is its key. From SDK 0.50.0 to
+ * 0.50.8, it begins after that one. */
 static bool lacks_first_proposal(const struct query_proposals_page *page,
                                  const Cosmos__QueryGovProposalsResponse *reply)
 {
@@ -188,7 +189,8 @@ static bool lacks_first_proposal(const struct query_proposals_page *page,
     return id < page->last && (reply->n_proposals == 0 || reply->proposals[0]->id != id);
 }
 
-/* Makes the proposal that was read last the key, so that such a node begins with the one that it has left out. */
+/* Makes the proposal that was read last the key, so that such a node begins with the one that it
+ * has left out. */
 static void step_back_one_proposal(struct query_proposals_page *page)
 {
     for (size_t i = 0; i < sizeof page->last; i++)

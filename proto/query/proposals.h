@@ -47,8 +47,9 @@ struct query_signal {
 MUST_CHECK bool query_signal_read(const uint8_t *bytes, size_t size, struct query_signal *out,
                                   struct fault *fault);
 
-/* Builds the query for a page of all proposals, newest first. x/gov has no index by status, so a filter
- * would make the node decode its whole history, while it holds the lock that consensus needs. */
+/* Builds the query for a page of all proposals, newest first. x/gov has no index by status, so a
+ * filter would make the node decode its whole history, while it holds the lock that consensus
+ * needs. */
 void query_proposals(const struct query_proposals_page *page, struct query *query);
 
 typedef void query_proposal_handler(void *owner, const struct query_proposal *proposal);

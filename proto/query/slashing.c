@@ -10,8 +10,8 @@
 #define MILLION 1000000
 #define WINDOW_MAX (INT64_C(1) << 40)
 #define DIGITS_MAX 40
-#define INFOS_MAX                                                                                  \
-    200 /* in which an address is looked for: those from a chain's early days have none */
+/* in which an address is looked for: those from a chain's early days have none */
+#define INFOS_MAX 200
 
 void query_slashing(struct query *query)
 {

@@ -137,8 +137,8 @@ static bool parse_whole_zone(const char *text, int32_t *minutes)
     return text && !*text && abs(*minutes) <= OFFSET_MAX_MINUTES;
 }
 
-/* Finds an offset within a text, as in "(UTC+01:00) Berlin" or "Berlin +1". Returns how many different
- * ones it has, up to 2, and 2 also for one that is none. */
+/* Finds an offset within a text, as in "(UTC+01:00) Berlin" or "Berlin +1". Returns how many
+ * different ones it has, up to 2, and 2 also for one that is none. */
 static int find_offsets(const char *text, int32_t *minutes)
 {
     int count = 0;

@@ -94,7 +94,8 @@ static const char *explain_idle_people(const struct sim_config *c, const struct 
     if (is_sleep && (!do_people_act(c) || in_shifts))
         return "unless --people is a duration";
     if ((scope & OF_CLOCK) && !by_hours && !has_manual_work(c))
-        return "while every validator has an agent that can act at any hour; pass --no-agent as well";
+        return "while every validator has an agent that can act at any hour; "
+               "pass --no-agent as well";
     if ((scope & OF_CLOCK) && !by_hours && !do_people_act(c))
         return "unless --people says when operators act";
     if ((scope & OF_ZONES) && !people_have_zones(c))

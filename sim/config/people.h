@@ -1,5 +1,6 @@
 /* Models when operators do a task by hand, and in which hours they let their agents work. Each
- * operator has a time zone: a known one, or one that is drawn from the seed by the shares of --zones.
+ * operator has a time zone: a known one, or one that is drawn from the seed by the shares of
+ * --zones.
  *
  *     lognormal:2h,0.5   after about so long       night   at any moment from 23:00 to 5:00
  *     within:24h         at any moment until then  day     at any moment from 9:00 to 17:00

@@ -99,7 +99,8 @@ struct cosmos_world {
     struct view *view;
     struct boundaries *boundaries;
     struct boundary latest; /* its terms are NULL before the first */
-    /* The halt before the latest block, if there was one: its start, and the least signing power. */
+    /* The halt before the latest block, if there was one: its start, and the least signing
+     * power. */
     int64_t halt_from, halt_to, halt_signing;
     /* The statistics so far. */
     int64_t most_silent; /* the most power that was down at once */

@@ -1,6 +1,6 @@
 /* Synthetic networks that are modelled on real chains. The numbers of validators, the block times
- * and the slashing windows were published at some time, and for the Hub and Osmosis roughly what the heaviest hold. The curve of the
- * other powers is invented. */
+ * and the slashing windows were published at some time, and for the Hub and Osmosis roughly what
+ * the heaviest hold. The curve of the other powers is invented. */
 #include <stddef.h>
 
 #include "sim/cosmos/cosmos.h"

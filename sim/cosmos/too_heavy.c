@@ -1,4 +1,5 @@
-/* Names the validators to which the open draw never gives a turn. That follows from the powers alone. */
+/* Names the validators to which the open draw never gives a turn. That follows from the powers
+ * alone. */
 #include <inttypes.h>
 
 #include "sim/cosmos/cosmos.h"
@@ -38,8 +39,8 @@ void cosmos_describe_too_heavy(const struct genesis_record *records, uint32_t co
         (void)snprintf(names + used, sizeof names - used, ", and %" PRIu32 " more",
                        found - NAMED_MAX);
     if (found > 0)
-        sheet_add(
-            sentences,
-            "These never get a turn, since with one more loss a third of the voting power would be down: %s.",
-            names);
+        sheet_add(sentences,
+                  "These never get a turn, since with one more loss a third of the voting power "
+                  "would be down: %s.",
+                  names);
 }

@@ -261,8 +261,8 @@ static bool is_waiting(const struct cosmos_world *world, const struct cosmos_val
     return v->wants && v->waited < 0 && !is_lost(world, v);
 }
 
-/* Returns whether nobody is away and nobody waits who can ever get a turn. One cannot if, with the lost power and
- * the reserve for one more loss, a third would be down. */
+/* Returns whether nobody is away and nobody waits who can ever get a turn. One cannot if, with the
+ * lost power and the reserve for one more loss, a third would be down. */
 static bool is_at_rest(const struct cosmos_world *world)
 {
     int64_t heaviest = 0, second = 0;
@@ -358,8 +358,8 @@ static void fill_result(struct cosmos_world *world, struct result *r)
     snprintf(r->violations[0].invariant, sizeof r->violations[0].invariant, "%s", world->violated);
 }
 
-/* Returns whether an agent still waits for its turn, or is in it. Operators who sleep take hours more,
- * and the draws of that time would cost most of the run. */
+/* Returns whether an agent still waits for its turn, or is in it. Operators who sleep take hours
+ * more, and the draws of that time would cost most of the run. */
 static bool needs_draws(const struct cosmos_world *world)
 {
     for (const struct cosmos_validator *v = world->v; v < world->v + world->count; v++)

@@ -1,7 +1,8 @@
-/* `stagger demo --emergency`: the validators agree on a height without a vote, and each operator runs
- * `stagger upgrade prepare --height`. Too few have the new binary, so the chain stays halted there.
- * The demo then acts as a coordinator: it reads the roll call of `stagger upgrade status --node`, and
- * "calls" the first name on the list, whose operator brings the binary. */
+/* `stagger demo --emergency`: the validators agree on a height without a vote, and each operator
+ * runs `stagger upgrade prepare --height`. Too few have the new binary, so the chain stays halted
+ * there. The demo then acts as a coordinator: it reads the roll call of
+ * `stagger upgrade status --node`, and "calls" the first name on the list, whose operator brings
+ * the binary. */
 #include <czmq.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -121,7 +122,8 @@ void demo_emergency_agree(struct demo *demo)
         demo->phase = DEMO_CALLING;
 }
 
-/* Calls the first validator on the list, a while after the roll call has shown the last one back. */
+/* Calls the first validator on the list, a while after the roll call has shown the last one
+ * back. */
 static void call_next_operator(struct demo *demo)
 {
     struct demo_emergency *emergency = &demo->emergency;

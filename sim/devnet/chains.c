@@ -41,7 +41,8 @@ static bool hash_genesis(const json_t *genesis, uint8_t name[HASH_SIZE])
     return text != NULL;
 }
 
-/* Computes that without the version that a genesis of KIRA names, which sekaid checks and does not store. */
+/* Computes that without the version that a genesis of KIRA names, which sekaid checks and does not
+ * store. */
 static bool hash_state(const json_t *genesis, uint8_t name[HASH_SIZE])
 {
     json_t *copy = json_deep_copy(genesis);

@@ -1,4 +1,5 @@
-/* `stagger devnet node jail N` and `unjail N`. Both work while the validator's own node is down or stuck. */
+/* `stagger devnet node jail N` and `unjail N`. Both work while the validator's own node is down or
+ * stuck. */
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
@@ -27,7 +28,8 @@ static uint32_t find_leading_node(const struct devnet_dir *dir)
     return leader;
 }
 
-/* Returns whether the set of the next block has the validator, as the node `through` knows it: 1 or 0, or -1 without an answer. */
+/* Returns whether the set of the next block has the validator, as the node `through` knows it: 1 or
+ * 0, or -1 without an answer. */
 static int ask_membership(const struct devnet_dir *dir, uint32_t validator, uint32_t through)
 {
     uint8_t bytes[ADDRESS_SIZE];

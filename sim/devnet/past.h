@@ -1,8 +1,8 @@
 /* The past of a Cosmos devnet that is made for trying stagger.
  *
- * Turns are drawn only once a chain has 256 blocks from a multiple of 256 (coord/OPEN.md), and among
- * seven equal validators each is first in the queue once in four minutes. So such a devnet begins
- * with those blocks, and with keys for which that soon happens to validator 0:
+ * Turns are drawn only once a chain has 256 blocks from a multiple of 256 (coord/OPEN.md), and
+ * among seven equal validators each is first in the queue once in four minutes. So such a devnet
+ * begins with those blocks, and with keys for which that soon happens to validator 0:
  *
  *         512               768            896        1024       1152
  *          |--- the past ---|--------------|----------|----------|------------>

@@ -1,4 +1,5 @@
-/* The file `peers` in a node's home, with which a test decides whom the node can reach. Without it, all nodes that run are its peers.
+/* The file `peers` in a node's home, with which a test decides whom the node can reach. Without it,
+ * all nodes that run are its peers.
  *
  *     all | HEIGHT     it takes part in the consensus; or it is cut off from that, and gets no block above this one
  *     ID               the id of each peer, one on a line */

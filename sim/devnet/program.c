@@ -111,7 +111,8 @@ static const char *find_startup_problem(const struct invocation *call,
     if (!devnet_exists(devnet_home_file(call->home, "config/genesis.json", path)))
         return "couldn't read GenesisDoc file: config/genesis.json: no such file or directory";
     if (!devnet_exists(devnet_home_file(call->home, "data/priv_validator_state.json", path)))
-        return "error reading PrivValidator state from data/priv_validator_state.json: no such file";
+        return "error reading PrivValidator state from data/priv_validator_state.json: "
+               "no such file";
     if (data->begun)
         return NULL;
     json_t *genesis =
@@ -253,9 +254,9 @@ static int run_export_command(struct invocation *call)
     if (number != VALIDATOR_NONE && devnet_lock_holder(&call->dir, number) != 0)
         return print_error("Error: %s: resource temporarily unavailable\n", call->home);
     if (call->height)
-        puts(
-            "INF NOTICE: this could take a long time to migrate IAVL store to fastnode if you enable "
-            "Fast Node.\n module=server");
+        puts("INF NOTICE: this could take a long time to migrate IAVL store to fastnode if you "
+             "enable Fast Node.\n"
+             " module=server");
     return devnet_node_export(&call->dir, call->home, call->height);
 }
 

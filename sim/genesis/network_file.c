@@ -174,9 +174,10 @@ static json_t *parse_json_documents(const char *text, size_t size, char error[IN
     return documents;
 }
 
-/* Removes zero bytes, since all text after one would be left out. Several in a row can have replaced
- * rows, unless they pad the end. If the line continues after them, it is emptied and added to the
- * reading, as its two parts can be of different rows. Returns the first line with such a gap, or 0. */
+/* Removes zero bytes, since all text after one would be left out. Several in a row can have
+ * replaced rows, unless they pad the end. If the line continues after them, it is emptied and added
+ * to the reading, as its two parts can be of different rows. Returns the first line with such a
+ * gap, or 0. */
 static uint32_t remove_zero_bytes(char *text, size_t *size, struct network_reading *reading)
 {
     size_t kept = 0, end = *size;
@@ -256,8 +257,8 @@ static bool file_is_validator_list(int descriptor)
     return rows;
 }
 
-/* Returns whether the open file is a spreadsheet's own: Excel's old format, or a ZIP archive with the
- * parts of a workbook. */
+/* Returns whether the open file is a spreadsheet's own: Excel's old format, or a ZIP archive with
+ * the parts of a workbook. */
 static bool file_is_workbook(int descriptor)
 {
     static const char *const parts[] = {
@@ -273,8 +274,8 @@ static bool file_is_workbook(int descriptor)
     return false;
 }
 
-/* Reads the open file as a genesis. That reader also unpacks, so it gets a list of validators that is
- * in an archive, and would blame the list's keys. */
+/* Reads the open file as a genesis. That reader also unpacks, so it gets a list of validators that
+ * is in an archive, and would blame the list's keys. */
 static bool read_genesis_file(const struct file_job *job, int descriptor, struct fault *fault)
 {
     char head[2] = "";
@@ -303,7 +304,8 @@ static bool read_validator_list(const struct file_job *job, int descriptor, stru
             reading_add_doubt(
                 job->reading,
                 "line %" PRIu32
-                " has zero bytes (NUL) in place of text, so validators can be missing; save the file again",
+                " has zero bytes (NUL) in place of text, so validators can be missing; "
+                "save the file again",
                 gap);
         good = parse_validator_list(text, size, job, why);
         if (!good && gap)

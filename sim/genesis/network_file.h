@@ -45,8 +45,8 @@ struct network_reading {
     char title[64];    /* its title, or the key in a list; can be empty */
     char decimal_mark; /* of a table; 0: its powers have no point and no comma */
     bool mark_is_open; /* the other mark gives the same shares */
-    uint32_t
-        repeats; /* validators with the name of an earlier one, and no address to tell them apart */
+    /* validators with the name of an earlier one, and no address to tell them apart */
+    uint32_t repeats;
     char repeated[INPUT_QUOTE_MAX]; /* one such name */
     bool has_zone_column, has_status_column, has_several_dates;
     struct {

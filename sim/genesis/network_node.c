@@ -39,7 +39,8 @@ static int compare_heaviest_first(const void *a, const void *b)
     return x->validator < y->validator ? -1 : 1;
 }
 
-/* Adds a record for each member of the latest block's set, the heaviest first, as nodes list them. */
+/* Adds a record for each member of the latest block's set, the heaviest first, as nodes list
+ * them. */
 static void add_latest_set(const struct block_history *history, struct genesis *genesis)
 {
     const struct history_block *last = &history->blocks[history->block_count - 1];

@@ -323,9 +323,10 @@ static int compare_names(const void *a, const void *b)
     return strcasecmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* Counts the validators whose operator's address, or else name, an earlier one has, unless a consensus address or a key tells them apart.
- * Returns whether the repeats are those of a list that is there several times: half of all names have one. A name that many share, such as
- * "anonymous", is only one of those. */
+/* Counts the validators whose operator's address, or else name, an earlier one has, unless a
+ * consensus address or a key tells them apart. Returns whether the repeats are those of a list that
+ * is there several times: half of all names have one. A name that many share, such as "anonymous",
+ * is only one of those. */
 static bool count_repeated_names(const struct validator_rows *rows, struct network_reading *reading)
 {
     const char **names = array_new(rows->count, sizeof *names);

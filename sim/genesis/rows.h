@@ -77,7 +77,8 @@ struct power_sums totals_sum_powers(const struct validator_rows *rows);
 /* Leaves out the rows that are totals, subtotals or statistics of the others. */
 void totals_leave_out(struct validator_rows *rows);
 
-/* Adds doubts about rows that count and might be totals, and about shares that are not the whole. */
+/* Adds doubts about rows that count and might be totals, and about shares that are not the
+ * whole. */
 void totals_add_doubts(const struct validator_rows *rows, struct network_reading *reading);
 
 /* --- answers.c, yaml.c --- */

@@ -1,5 +1,5 @@
-/* Reads a table, as explorers and spreadsheets save it. The text is split in place, so a table takes
- * little more memory than its file.
+/* Reads a table, as explorers and spreadsheets save it. The text is split in place, so a table
+ * takes little more memory than its file.
  *
  *     Cosmos Hub, 3 March                      lines before the titles are no validators
  *     "Rank";"Validator";"Voting power";"%"    titles: a line with a name for power
@@ -111,7 +111,8 @@ static struct separator_use survey_separator(const char *text, const char *separ
 
 /* Returns the first of the known separators that occurs in most lines, or ONE_COLUMN. One that is
  * never before a number yields to a more frequent one, since it is part of names like "A | B". If
- * wide gaps separate the columns, as in a terminal, it puts a tab into each gap and returns a tab. */
+ * wide gaps separate the columns, as in a terminal, it puts a tab into each gap and returns a
+ * tab. */
 static char detect_separator(char *text)
 {
     static const char *const separators[] = {"\t", ";", "|", ",", "  "};
@@ -373,7 +374,8 @@ static void add_rows(const struct table *table, uint32_t power, char mark,
 }
 
 /* Adds a doubt about the first line whose power might be a different cell: it lacks a cell, which
- * could be one before the power, or two stray quotation marks have made one name of several rows. */
+ * could be one before the power, or two stray quotation marks have made one name of several
+ * rows. */
 static void doubt_shifted_cells(const struct table *table, uint32_t power,
                                 const struct validator_rows *rows, struct network_reading *reading)
 {

@@ -136,8 +136,8 @@ static bool adds_up_group(double power, const struct power_sums *group, uint32_t
                                      fabs(group->all - power) < ROUNDING * power);
 }
 
-/* Leaves out each row with a word for a total in its name that adds up the rows above or below it, up
- * to the next such row, or that has at least as much as all validators. */
+/* Leaves out each row with a word for a total in its name that adds up the rows above or below it,
+ * up to the next such row, or that has at least as much as all validators. */
 static void leave_out_subtotals(struct validator_rows *rows)
 {
     struct row_group *groups = array_new((size_t)rows->count + 1, sizeof *groups), *group = groups;
@@ -164,8 +164,8 @@ static void leave_out_subtotals(struct validator_rows *rows)
     free(groups);
 }
 
-/* Leaves out the row whose power is that of all others together, if its name or its place suggests a
- * total too. */
+/* Leaves out the row whose power is that of all others together, if its name or its place suggests
+ * a total too. */
 static void leave_out_sum_of_others(struct validator_rows *rows)
 {
     struct power_sums sums = totals_sum_powers(rows);

@@ -135,8 +135,8 @@ static double estimate_late_share(struct lapses lapses)
     return share > LATE_SHARE ? share : LATE_SHARE;
 }
 
-/* Returns how many missed blocks in a row late votes hardly ever cause, among `votes` votes of which
- * this share is late. */
+/* Returns how many missed blocks in a row late votes hardly ever cause, among `votes` votes of
+ * which this share is late. */
 static uint32_t find_least_absence(double share, uint64_t votes)
 {
     uint32_t blocks = 2;
@@ -174,8 +174,9 @@ static uint32_t record_absence(const struct block_history *history,
     return end;
 }
 
-/* Records every period in which a validator was down, or was out of the set after having been in it.
- * What late votes explain depends on the network, and on the validator if it is late more often. */
+/* Records every period in which a validator was down, or was out of the set after having been in
+ * it. What late votes explain depends on the network, and on the validator if it is late more
+ * often. */
 static void find_absences(const struct block_history *history, struct replay_analysis *analysis)
 {
     struct lapses all = {0, 0}, *own = array_new(history->validator_count, sizeof *own);

@@ -63,7 +63,8 @@ const char *history_simulate_restarts(const struct block_history *history,
                                       int64_t restart_ms, uint64_t seed,
                                       struct simulated_run *played);
 
-/* Fills in the record's address, power and name. One without a name gets the start of its address. */
+/* Fills in the record's address, power and name. One without a name gets the start of its
+ * address. */
 void history_describe_validator(const struct block_history *history, uint32_t v,
                                 struct genesis_record *record);
 

@@ -261,7 +261,8 @@ static void describe_votes(struct replay_job *job)
 
 /* --- outputs --- */
 
-/* Writes the HTML page, with the real history and a simulated one: that in turns, if anyone gets a turn. */
+/* Writes the HTML page, with the real history and a simulated one: that in turns, if anyone gets a
+ * turn. */
 static void write_html_page(struct replay_job *job, FILE *out)
 {
     struct block_history *history = &job->history;

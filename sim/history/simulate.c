@@ -127,7 +127,8 @@ static void init_simulated_row(struct result *row, const struct block_history *h
     }
 }
 
-/* Adds to the row who would be jailed. One is named only if it is down for more than `sure_ms`, or lost. For the others it depends on who proposes. */
+/* Adds to the row who would be jailed. One is named only if it is down for more than `sure_ms`, or
+ * lost. For the others it depends on who proposes. */
 static void count_jailed(const struct participants *participants,
                          const struct block_history *history, double sure_ms)
 {

@@ -107,7 +107,8 @@ const char *answer_write_help(char text[ANSWER_TEXT_MAX], const struct summary *
     else if (s->needed > 0)
         (void)snprintf(
             text, ANSWER_TEXT_MAX,
-            "a long halt is rarer than 1 in %d if at least %s of the voting power upgrades unattended; in these runs %s%s%s does.",
+            "a long halt is rarer than 1 in %d if at least %s of the voting power upgrades "
+            "unattended; in these runs %s%s%s does.",
             RARE_IN, report_weight(needed, true, (uint64_t)s->needed), least,
             had->max > had->min ? " to " : "", had->max > had->min ? most : "");
     else

@@ -47,7 +47,8 @@ const char *answer_write_chance(char text[ANSWER_TEXT_MAX], uint64_t count, uint
 /* Writes "The chain halts for over 30m". */
 const char *answer_name_long_halt(char text[ANSWER_TEXT_MAX], const struct summary *summary);
 
-/* Writes what would make a long halt rare, as a sentence that begins in lower case. Returns NULL if no run tells. */
+/* Writes what would make a long halt rare, as a sentence that begins in lower case. Returns NULL if
+ * no run tells. */
 const char *answer_write_help(char text[ANSWER_TEXT_MAX], const struct summary *summary);
 
 /* Adds a finding after that sentence if it names a share of the voting power. The options count

@@ -1,5 +1,6 @@
 /* Puts the summaries of a grid into words. A value is called better or worse than another only if
- * their 95 % intervals do not overlap, so that neither an hour nor a validator is ranked by luck. */
+ * their 95 % intervals do not overlap, so that neither an hour nor a validator is ranked by
+ * luck. */
 #include <string.h>
 
 #include "sim/report/answer.h"
@@ -64,7 +65,8 @@ static bool has_too_few_runs(const struct answer *answer)
     return false;
 }
 
-/* The cells at both ends, by is_better(), by their probability of any halt, by their median and by their bad case. */
+/* The cells at both ends, by is_better(), by their probability of any halt, by their median and by
+ * their bad case. */
 struct extremes {
     const struct summary *best, *worst, *safest, *riskiest, *fastest, *slowest, *shortest, *longest;
     uint64_t runs, halts, unfinished, jails, violations;
@@ -223,7 +225,8 @@ static const struct summary *find_best_hour(const struct answer *answer,
     return best;
 }
 
-/* Adds a finding about the best hour among the cells like `first`. With one axis it is in the headline too. */
+/* Adds a finding about the best hour among the cells like `first`. With one axis it is in the
+ * headline too. */
 static void describe_best_hour(struct answer *answer, const struct summary *first, int axis)
 {
     char equals[EQUALS_MAX] = "";

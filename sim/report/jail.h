@@ -23,7 +23,8 @@ void jail_note_first_misses(struct jail_watch *watch, uint32_t validator, uint64
 /* Records that the validator never signs again while the chain continues. */
 void jail_note_lost(struct jail_watch *watch, uint32_t validator);
 
-/* Returns an absence that is jailed whoever proposes: even if each block waits for a failed round. */
+/* Returns an absence that is jailed whoever proposes: even if each block waits for a failed
+ * round. */
 double jail_compute_sure_ms(uint64_t forgiven, int64_t block_ms, int64_t round_ms);
 
 /* Writes the jailed validators to `jail`. One is listed by name only if singled_out[validator] is

@@ -209,8 +209,8 @@ static void write_report_json(FILE *out, const struct report *report)
         write_string_member(out, "source", r->source);
         write_string_member(out, "command", r->command);
         write_string_member(out, "charter", r->charter);
-        fprintf(out, "\"seed\":\"%" PRIu64 "\",",
-                r->rows[0].seed); /* as a string, because JavaScript rounds numbers */
+        /* as a string, because JavaScript rounds numbers */
+        fprintf(out, "\"seed\":\"%" PRIu64 "\",", r->rows[0].seed);
         write_result_rows(out, r);
         write_validators(out, r);
         write_history(out, &r->history);

@@ -17,7 +17,8 @@ static void cut_text(char *from, const char *to)
 
 /* --- options --- */
 
-/* Finds an option after one of the words with which the simulator advises one. A validator's name can have dashes too. */
+/* Finds an option after one of the words with which the simulator advises one. A validator's name
+ * can have dashes too. */
 static char *find_option(char *text)
 {
     static const char *const leads[] = {"pass ",    " an ", "later ", "leave out ", " with ",
@@ -62,7 +63,8 @@ void public_copy_sentences(struct sheet *to, const struct sheet *sentences)
 
 /* --- folders --- */
 
-/* Removes the folders wherever the JSON text has this path. The last `kept` of them stay. A label can lack the end of a long path. */
+/* Removes the folders wherever the JSON text has this path. The last `kept` of them stay. A label
+ * can lack the end of a long path. */
 static void drop_folders_of(char *json, const char *path, uint32_t kept)
 {
     char *quoted = NULL;
@@ -115,7 +117,8 @@ static int compare_deepest_first(const void *a, const void *b)
     return (int)((strrchr(y, '/') - y) - (strrchr(x, '/') - x));
 }
 
-/* Returns how many of its folders the path needs to differ from the others with the same last part. */
+/* Returns how many of its folders the path needs to differ from the others with the same last
+ * part. */
 static uint32_t count_needed_folders(const char *path, const struct sheet *paths)
 {
     uint32_t most = 0;

@@ -11,7 +11,8 @@ void public_drop_options(char *text);
 /* Adds a copy of the sentences to `to`, without such clauses. */
 void public_copy_sentences(struct sheet *to, const struct sheet *sentences);
 
-/* Shortens the path of each file that the basis names to its last part, wherever the JSON text has it. */
+/* Shortens the path of each file that the basis names to its last part, wherever the JSON text has
+ * it. */
 void public_drop_folders(char *json, const struct basis *basis);
 
 #endif

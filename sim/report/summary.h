@@ -64,7 +64,8 @@ struct summary { /* summary_clear() frees what it owns */
     uint64_t halts;
     double long_s;
     uint64_t long_halts; /* runs without a block for more than `long_s` */
-    /* Thousandths of the power that have to upgrade unattended for those to be rare; UNATTENDED_NEVER; or -1 unless all runs tell. */
+    /* Thousandths of the power that have to upgrade unattended for those to be rare;
+     * UNATTENDED_NEVER; or -1 unless all runs tell. */
     double needed;
     uint64_t jails;          /* runs in which a validator would be jailed */
     uint64_t jail_lists_cut; /* runs that jail more validators by name than a row lists */

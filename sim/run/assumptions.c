@@ -1,4 +1,5 @@
-/* Lists what a run assumes, which of its options have no effect, and the command that repeats it. */
+/* Lists what a run assumes, which of its options have no effect, and the command that repeats
+ * it. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>

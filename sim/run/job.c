@@ -89,7 +89,8 @@ FILE *sim_job_get_people_stream(const struct job *job)
     return stdout;
 }
 
-/* Returns whether a sentence about the network is a list that would push the answer off the screen. */
+/* Returns whether a sentence about the network is a list that would push the answer off the
+ * screen. */
 static bool is_long_list(const char *sentence)
 {
     return strlen(sentence) > 2 * (size_t)WORDS_COLUMNS && strstr(sentence, " left out, ");

@@ -19,8 +19,8 @@
 
 /* --- validators by name --- */
 
-/* Returns how many validators in the set have this name or consensus address, and sets *found to the
- * first. Letter case counts only with `exactly`. */
+/* Returns how many validators in the set have this name or consensus address, and sets *found to
+ * the first. Letter case counts only with `exactly`. */
 static uint32_t count_named(const struct genesis *genesis, const char *name, bool exactly,
                             uint32_t *found)
 {
@@ -61,7 +61,8 @@ static bool refuse_name(const char *option, const char *name, const struct genes
     if (colon && isdigit((unsigned char)colon[1]) && strcmp(option, "late") == 0)
         return input_fail(
             error,
-            "--late: no validator in the set is called '%s'; all are late by one time, as in A,B:2h, and --vary late=A:1h,B:2h compares them",
+            "--late: no validator in the set is called '%s'; all are late by one time, "
+            "as in A,B:2h, and --vary late=A:1h,B:2h compares them",
             quoted);
     const char *like = containing ? containing : nearest.best;
     char shown[GENESIS_MONIKER_MAX];
@@ -221,7 +222,8 @@ static void add_faults_for_down_nodes(struct sim_config *config, const struct ge
 
 /* --- what is known about each operator --- */
 
-/* Returns whether the fault is why its validator is jailed: nothing else can be, or it lasts long enough by itself. */
+/* Returns whether the fault is why its validator is jailed: nothing else can be, or it lasts long
+ * enough by itself. */
 static bool explains_jail(const struct sim_config *c, const struct sim_fault *fault)
 {
     bool has_chance = c->lost || c->fail > 0 || c->fault_set || c->agents >= 0 ||

@@ -1,5 +1,5 @@
-/* Reads a network aloud: its validators, the largest share, the column that was taken, and every row
- * that was left out, so that a table that was misread does not go unnoticed. */
+/* Reads a network aloud: its validators, the largest share, the column that was taken, and every
+ * row that was left out, so that a table that was misread does not go unnoticed. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -162,9 +162,8 @@ static void add_option_doubts(const struct sim_config *c, struct sheet *notes)
         sheet_add(notes, "--lost: there are only %" PRIu32 " validators, and all are lost",
                   c->members);
     if (no_agents && !c->upgrade.kind && !config_given(c, "people") && !c->vary[0].key[0])
-        sheet_add(
-            notes,
-            "nobody restarts, since no validator has an agent; --people says when operators do it by hand");
+        sheet_add(notes, "nobody restarts, since no validator has an agent; "
+                         "--people says when operators do it by hand");
 }
 
 void describe_network(const struct sim_config *c, const struct genesis *g,

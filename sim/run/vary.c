@@ -68,7 +68,8 @@ static bool check_options(const struct sim_config *c, char error[CONFIG_ERROR_MA
 
 /* --- one cell --- */
 
-/* Adds to the error of a value how to write those that contain commas, if it might be part of one. */
+/* Adds to the error of a value how to write those that contain commas, if it might be part of
+ * one. */
 static void advise_semicolons(const struct grid *grid)
 {
     static const char *const with_commas[] = {"late", "zones", "slashing", "ramp", "hostile-kinds"};

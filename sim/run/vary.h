@@ -1,5 +1,5 @@
-/* `--vary KEY=A,B --vary OTHER=C,D` repeats the runs for each pair of values: a grid. All cells play
- * the same seeds, so their differences come from the values and less from chance. */
+/* `--vary KEY=A,B --vary OTHER=C,D` repeats the runs for each pair of values: a grid. All cells
+ * play the same seeds, so their differences come from the values and less from chance. */
 #ifndef STAGGER_SIM_VARY_H
 #define STAGGER_SIM_VARY_H
 

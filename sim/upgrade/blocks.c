@@ -335,8 +335,8 @@ void network_join_chain(struct network *net, uint32_t host_id)
     host->head = chain->head;
     network_note_joining(net, chain, host_id);
     if (host->head.n >= host->rung.first.n && predict_branch(net, host_id) != host->branch) {
-        move_to_own_branch(net, host_id,
-                           chain); /* it replays the blocks, and diverges where it would have */
+        /* it replays the blocks, and diverges where it would have */
+        move_to_own_branch(net, host_id, chain);
         chain = find_chain(net, host->data_attempt, host->branch);
     }
     if (host->head.n >= host->rung.first.n)

@@ -122,8 +122,8 @@ static bool is_running_attempt(const struct network_host *host, const struct lad
     return host->node_up && host->data_attempt == rung->attempt;
 }
 
-/* Returns the steps, a bit for each, that the node's owner (coord/owner.h) takes for a stop or a build.
- * They end together here, as one task. */
+/* Returns the steps, a bit for each, that the node's owner (coord/owner.h) takes for a stop or a
+ * build. They end together here, as one task. */
 static uint32_t list_owners_steps(const struct network_host *host, const struct ladder_effect *task)
 {
     struct owner_record record = {.is_stopped = !host->node_up};
@@ -281,8 +281,8 @@ void network_report_node_state(struct network *net, uint32_t host_id)
                                                       .block = {host->data_attempt, host->head}});
         return;
     }
-    bool slow = !host->has_last_block &&
-                host->lag_until_ms > net->now_ms; /* it is still executing the previous block */
+    /* it is still executing the previous block */
+    bool slow = !host->has_last_block && host->lag_until_ms > net->now_ms;
     if (!host->has_last_block && !slow)
         host->has_last_block = can_fetch_last_block(net);
     struct height applied = height_before(net->last, slow ? 2 : 1);

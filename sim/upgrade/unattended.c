@@ -1,4 +1,5 @@
-/* Finds how much voting power would have had to upgrade unattended for this run's halt not to be long.
+/* Finds how much voting power would have had to upgrade unattended for this run's halt not to be
+ * long.
  *
  * All hosts begin by hand. Then they get an agent one by one, in a random order but those first
  * that had one in the run, until more than two thirds of the power is back in time. */
@@ -17,7 +18,8 @@ struct candidate {
     bool is_punctual; /* and by hand too */
 };
 
-/* Returns how long the host can wait for its operator and still be in time. That is negative if it is late anyway. */
+/* Returns how long the host can wait for its operator and still be in time. That is negative if it
+ * is late anyway. */
 static int64_t measure_slack_ms(const struct network *net, const struct network_host *host)
 {
     static const enum trouble fatal[] = {TROUBLE_GENESIS, TROUBLE_START, TROUBLE_BLOCKS,
@@ -36,7 +38,8 @@ static int64_t measure_slack_ms(const struct network *net, const struct network_
     return is_late ? -1 : slack_ms;
 }
 
-/* Lists the members in a random order. One that was unattended gets an operator like the others. The caller frees the list. */
+/* Lists the members in a random order. One that was unattended gets an operator like the others.
+ * The caller frees the list. */
 static struct candidate *list_candidates(const struct network *net)
 {
     struct random random = random_stream(net->seed, STREAM_UNATTENDED, 0);
@@ -87,9 +90,8 @@ void network_measure_unattended(const struct network *net)
     double had = 0, needed = find_needed_share(list, net->members, true);
     for (uint32_t i = 0; i < net->members; i++)
         had += list[i].was_unattended ? list[i].share : 0;
-    if (is_long &&
-        needed <
-            had) /* the work by hand has not counted, as when KIRA's agents wait for each other */
+    /* the work by hand has not counted, as when KIRA's agents wait for each other */
+    if (is_long && needed < had)
         needed = find_needed_share(list, net->members, false);
     if (is_long && needed < had) /* the halt has a different cause */
         needed = 2;

@@ -12,8 +12,8 @@
 /* --- who takes part --- */
 
 /* Draws which hosts lie, which have an agent and which work by hand. Then draws, among all but the
- * liars, those that are paused for not voting, as only KIRA does; the rest become the members. `order` holds the host
- * ids and is shuffled. */
+ * liars, those that are paused for not voting, as only KIRA does; the rest become the members.
+ * `order` holds the host ids and is shuffled. */
 static void assign_roles(struct network *net, uint32_t *order)
 {
     const struct sim_config *c = net->config;

@@ -352,9 +352,10 @@ network_event network_on_host_booted;
 
 /* --- shortcuts.c --- */
 
-/* Decides at the start whether the run takes shortcuts, which a liar, a trace or a page rule out, and whether it is steady already. In a
- * steady run, a node on the chain signs every round, and nothing looks at single signatures. Its
- * blocks then visit no host, so a host's head and signing state stay as they were when it joined. */
+/* Decides at the start whether the run takes shortcuts, which a liar, a trace or a page rule out,
+ * and whether it is steady already. In a steady run, a node on the chain signs every round, and
+ * nothing looks at single signatures. Its blocks then visit no host, so a host's head and signing
+ * state stay as they were when it joined. */
 void network_choose_shortcuts(struct network *net);
 
 /* Makes the rest of the run steady if no further fault comes, and every agent has proven the only

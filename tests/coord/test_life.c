@@ -331,12 +331,12 @@ static const char *const event_names[LIFE_EVENT_COUNT] = {
     [LIFE_RESTORED_BY_HAND] = "you have restored the previous version in a maintenance",
     [LIFE_ROLLBACK_IS_DROPPED] = "the turn has dropped its rollback, and the node runs",
     [LIFE_IS_SEEN] = "the node is first seen to run its version",
-    [LIFE_INSTALLED_BY_HAND] =
-        "the node has been started with a different one, or you have replaced a version on trial in a maintenance",
+    [LIFE_INSTALLED_BY_HAND] = "the node has been started with a different one, "
+                               "or you have replaced a version on trial in a maintenance",
     [LIFE_UPGRADE_IS_NEEDED] =
         "the node needs an upgrade that its `upgrade-info.json` does not name",
-    [LIFE_VERSION_IS_BROUGHT] =
-        "you name or replace the upgrade's version, or an earlier one that you have forced halts for it",
+    [LIFE_VERSION_IS_BROUGHT] = "you name or replace the upgrade's version, "
+                                "or an earlier one that you have forced halts for it",
     [LIFE_STOP_FOR_UPGRADE] = "an upgrade's height has come",
     [LIFE_SWITCH] = "the upgrade installs its version",
     [LIFE_UPGRADE_IS_INSTALLED] = "that version has been installed",

@@ -130,7 +130,8 @@ static void a_return_that_cannot_end_does_not_overrule_the_group(void **state)
     assert_int_equal(coord_memory(&w->core)->errand, ERRAND_NONE);
 }
 
-/* The caller checks the permit again just before the stop, unless the memory says that it is forced. */
+/* The caller checks the permit again just before the stop, unless the memory says that it is
+ * forced. */
 static void force_on_a_node_that_catches_up_needs_no_permit(void **state)
 {
     (void)state;

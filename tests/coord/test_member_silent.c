@@ -206,7 +206,8 @@ static void what_does_not_run_is_undone(void **state)
     assert_int_equal(w->restores, 1);
 }
 
-/* Restores the node before the next block, and lets that block have the signature that it made before its stop. */
+/* Restores the node before the next block, and lets that block have the signature that it made
+ * before its stop. */
 static struct member_world *restore_within_a_block(bool needs_new_signature)
 {
     struct member_world *w = begin_open_chain();
@@ -423,8 +424,8 @@ static void behind_any_trouble_the_node_runs(void **state)
         if (!w->alive)
             world_start(w, JOURNAL_KEPT);
         world_command(w, COMMAND_UNHOLD, 0);
-        for (int i = 0; i < 3 && !is_at_rest(w);
-             i++) { /* one round for each request that can be waiting */
+        /* one round for each request that can be waiting */
+        for (int i = 0; i < 3 && !is_at_rest(w); i++) {
             if (coord_memory(&w->core)->errand == ERRAND_MAINTENANCE)
                 world_command(w, COMMAND_UNPAUSE, 0);
             for (int b = 0; !is_at_rest(w) && b < 40; b++) {

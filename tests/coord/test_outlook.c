@@ -13,9 +13,10 @@
 #define DAY_MS (1440 * MINUTE_MS)
 #define CANCEL_MS (10 * MINUTE_MS)
 
-/* Decides for validators of equal power, one letter each. In the set, with a YES: s silent, o an old
- * agent, u unconfirmed, b no binary, f a failed rehearsal, r ready. Ready, without a YES: N in the
- * set, P paused, I inactive. Y is ready and paused, with a YES. d is ready, but does not sign. */
+/* Decides for validators of equal power, one letter each. In the set, with a YES: s silent, o an
+ * old agent, u unconfirmed, b no binary, f a failed rehearsal, r ready. Ready, without a YES: N in
+ * the set, P paused, I inactive. Y is ready and paused, with a YES. d is ready, but does not
+ * sign. */
 static struct outlook decide_for(const char *letters)
 {
     static const char hosts[] = "sodubfr";

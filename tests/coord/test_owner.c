@@ -1,4 +1,5 @@
-/* Tells stories of the node's owner (coord/HOST.md): what is asked for, and what it does and why. */
+/* Tells stories of the node's owner (coord/HOST.md): what is asked for, and what it does and
+ * why. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

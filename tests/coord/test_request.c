@@ -1,4 +1,5 @@
-/* Tests the owners and outcomes of requests (coord/request.h) by stories of what happens to a turn. */
+/* Tests the owners and outcomes of requests (coord/request.h) by stories of what happens to a
+ * turn. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,5 @@
-/* Tells stories of nodes that are behind when the chain halts (coord/UPGRADE.md). The halt is at block 100. */
+/* Tells stories of nodes that are behind when the chain halts (coord/UPGRADE.md). The halt is at
+ * block 100. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -39,7 +40,8 @@ static void schedule_upgrade(enum ladder_kind kind, bool is_follower)
     tell_ladder((struct ladder_event){.kind = LADDER_PREPARED, .ok = true});
 }
 
-/* Shows a node at block `stored` a chain that begins at `first`, and stops it if it asks for that. */
+/* Shows a node at block `stored` a chain that begins at `first`, and stops it if it asks for
+ * that. */
 static void show_chain(uint64_t first, uint64_t stored)
 {
     tell_ladder((struct ladder_event){

@@ -85,12 +85,12 @@ static const struct world_action *pick_action(const struct world_action *list, u
 static void print_failure(const struct world *w, const char *what, uint64_t seed)
 {
     const struct world_setup *s = w->setup;
-    printf(
-        "VIOLATION of %s: %s\nkind %d, by %s, %u validators, %u liars, %u without an agent, %u blind, "
-        "trial %u, works %" PRIx64 "\nrepeat: test_upgrade_worlds --seed %" PRIu64 "\n",
-        what, w->detail ? w->detail : "the faults are over, and not all are in one attempt",
-        (int)s->kind, w->by_time ? "time" : "height", s->count, s->liars, s->without_agent,
-        s->blind, s->trial, s->works & 3, seed);
+    printf("VIOLATION of %s: %s\n"
+           "kind %d, by %s, %u validators, %u liars, %u without an agent, %u blind, "
+           "trial %u, works %" PRIx64 "\nrepeat: test_upgrade_worlds --seed %" PRIu64 "\n",
+           what, w->detail ? w->detail : "the faults are over, and not all are in one attempt",
+           (int)s->kind, w->by_time ? "time" : "height", s->count, s->liars, s->without_agent,
+           s->blind, s->trial, s->works & 3, seed);
 }
 
 /* Returns whether the upgrade could end after the last attempt whose blocks the world tracks. */

@@ -1,7 +1,8 @@
 /* Searches small upgrades exhaustively: every order in which hosts, nodes, gossip, clocks and liars
  * can act.
  *
- * The search is depth first over whole worlds (upgrade_world.h) and remembers a digest of each. Two reductions keep it small:
+ * The search is depth first over whole worlds (upgrade_world.h) and remembers a digest of each. Two
+ * reductions keep it small:
  *
  *   symmetry       hosts differ in nothing but their number, so of all worlds that a renumbering makes equal one is looked at
  *   partial order  making data and starting a node touch nobody else, so they are done as soon as they are asked for; where

@@ -345,8 +345,8 @@ static void tell_lie(struct world *w, uint32_t from, uint32_t to, enum world_lie
                                                     ROLL_PROVEN, ROLL_BARRED};
     const struct ladder_memory *m = &w->hosts[to].ladder.memory;
     struct roll roll = {w->hosts[to].voices, w->setup->count, w->setup->count, NULL};
-    struct roll_record record =
-        ladder_record(&w->hosts[to].ladder); /* with the hashes that it expects */
+    /* with the hashes that it expects */
+    struct roll_record record = ladder_record(&w->hosts[to].ladder);
     record.word = words[what];
     record.seen = what == LIE_PROVEN ? height_at(UINT64_MAX) : HEIGHT_NONE;
     roll_hear(&roll, from, &record);

@@ -1,10 +1,10 @@
-/* Searches the histories of small groups for a violation of what coord/GROUP.md promises. The worlds
- * here know the truth, and give each agent only what it could see.
+/* Searches the histories of small groups for a violation of what coord/GROUP.md promises. The
+ * worlds here know the truth, and give each agent only what it could see.
  *
  * In the plainest history, all three nodes are told to restart in the same moment, and everything
- * is quick. Every history is played that deviates from it in at most DEVIATIONS ways: a request that
- * comes later or never, a slow hook, stop or start, the moment of a permit. One accident counts as
- * two; it is tried for each member, at every STRIDE-th tick of two rotations.
+ * is quick. Every history is played that deviates from it in at most DEVIATIONS ways: a request
+ * that comes later or never, a slow hook, stop or start, the moment of a permit. One accident
+ * counts as two; it is tried for each member, at every STRIDE-th tick of two rotations.
  *
  * usage: group_search [DEVIATIONS [STRIDE]]     3 and 5 by default
  */
@@ -108,8 +108,8 @@ struct host {
     int until; /* the phase ends */
     struct instant since, hooks_ended;
     bool is_exempt, is_repeated, is_withdrawn;
-    bool
-        is_old; /* of a release that keeps no order, and looks at neither versions nor lost links */
+    /* of a release that keeps no order, and looks at neither versions nor lost links */
+    bool is_old;
 };
 
 struct world {
@@ -279,7 +279,8 @@ static struct group_look look_at(const struct world *world, uint32_t node)
     return look;
 }
 
-/* A version that answers before its rollback reports no name here, so that only its relapse shows. */
+/* A version that answers before its rollback reports no name here, so that only its relapse
+ * shows. */
 static bool runs_new_version(const struct world *world, uint32_t node)
 {
     return world->hosts[node].installed_at != NEVER && world->version != PANICS;

@@ -1,5 +1,6 @@
-/* Searches every history of a small host for a violation of what start_decide(), coord/key.h and verdict_judge() promise. The worlds here know the
- * truth, such as what the validator has really signed, and give the functions only what an agent could see of it.
+/* Searches every history of a small host for a violation of what start_decide(), coord/key.h and
+ * verdict_judge() promise. The worlds here know the truth, such as what the validator has really
+ * signed, and give the functions only what an agent could see of it.
  *
  * usage: host_search [PHASES]     how many phases a version's behaviour has; 3 by default
  */
@@ -148,8 +149,8 @@ static void enqueue_successors_of_running(struct host host)
     next.copy = host.file > host.copy ? host.file : host.copy;
     enqueue_if_new(next);
     enqueue_if_new(with_flag(host, RUNS, false)); /* it exits, and no agent sees that */
-    enqueue_if_new(with_flag(with_flag(next, RUNS, false), FINAL,
-                             true)); /* the agent reads the file after the exit */
+    /* the agent reads the file after the exit */
+    enqueue_if_new(with_flag(with_flag(next, RUNS, false), FINAL, true));
 }
 
 /* Queues what can happen to a stopped node: its signing state is replaced, a flag changes, or it
@@ -208,9 +209,9 @@ struct trial_world {
     /* What is true. */
     int64_t second, stalled_s, signing_s, in_sync_s, out_of_sync_s;
     uint64_t height, missed, unseen;
-    uint32_t lately_signed,
-        lately_blocks; /* since it last was out of sync, or failed to sign for a whole phase */
-    uint32_t outages;  /* since it first was in sync; one can be the fault of its host */
+    /* since it last was out of sync, or failed to sign for a whole phase */
+    uint32_t lately_signed, lately_blocks;
+    uint32_t outages; /* since it first was in sync; one can be the fault of its host */
     bool has_opened, was_in_sync, was_bad;
     /* What the agent knows. */
     struct verdict_account account;

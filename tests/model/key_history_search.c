@@ -1,6 +1,7 @@
-/* Plays every short history of a validator's host next to a spare, and checks `key-watched` and `own-is-own` (coord/key_history.h). The
- * world knows who has made each signature. The rule gets what an agent would read, after every block and every event.
- * Each world has a part of the events, since all of them together have too many orders. */
+/* Plays every short history of a validator's host next to a spare, and checks `key-watched` and
+ * `own-is-own` (coord/key_history.h). The world knows who has made each signature. The rule gets
+ * what an agent would read, after every block and every event. Each world has a part of the events,
+ * since all of them together have too many orders. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -99,16 +100,16 @@ struct world {
     bool is_cut_off, spare_runs, has_home_moved, is_rpc_closed, is_out_of_set, is_file_exact;
     uint64_t node_height, signed_height, file_height, spare_height;
     int64_t in_flight_ms; /* the date of a vote for the next height that is not in the file; or 0 */
-    struct block
-        old_chain; /* a vote at FIRST_HEIGHT from before a restart, which a source still has */
+    /* a vote at FIRST_HEIGHT from before a restart, which a source still has */
+    struct block old_chain;
     /* What the agent knows, and what it has had the means to know. */
     struct key_history history;
     uint64_t read_to[2]; /* of its node, of the other source */
     bool has_evidence, has_clock_stepped_back;
-    uint32_t
-        spare_blocks_watched; /* that the spare has signed while the agent read a state that stood still */
-    uint32_t
-        blocks_unfollowed; /* that the node has signed since its home moved, in the agent's sight */
+    /* that the spare has signed while the agent read a state that stood still */
+    uint32_t spare_blocks_watched;
+    /* that the node has signed since its home moved, in the agent's sight */
+    uint32_t blocks_unfollowed;
 };
 
 static char story[600];
@@ -168,7 +169,8 @@ static void show_vote(struct world *world, uint64_t height, int64_t dated_ms, bo
                   (struct key_vote){{{height, 0, PRECOMMIT}, {dated_ms}}, is_final, true, 0});
 }
 
-/* Reads the commits of a source that are new. Returns the height of the spare's latest signature among them, or 0. */
+/* Reads the commits of a source that are new. Returns the height of the spare's latest signature
+ * among them, or 0. */
 static uint64_t read_source(struct world *world, uint32_t source, uint64_t head)
 {
     uint64_t height = world->read_to[source] + 1, spare_height = 0;
@@ -187,7 +189,8 @@ static uint64_t read_source(struct world *world, uint32_t source, uint64_t head)
     return spare_height;
 }
 
-/* Returns whether the file shows how far the node has signed, and the agent has had no reason to doubt it. */
+/* Returns whether the file shows how far the node has signed, and the agent has had no reason to
+ * doubt it. */
 static bool is_file_true(const struct world *world)
 {
     return !world->has_home_moved && !world->history.is_file_unused &&
@@ -260,8 +263,8 @@ static bool is_node_connected(const struct world *world)
     return world->process == RUNS && !world->is_cut_off;
 }
 
-/* The node takes the blocks that it has missed between two looks, and votes on each. Its late votes are in no block, but the commits that it
- * has collected itself have them. */
+/* The node takes the blocks that it has missed between two looks, and votes on each. Its late votes
+ * are in no block, but the commits that it has collected itself have them. */
 static void catch_up(struct world *world)
 {
     if (!is_node_connected(world) || world->node_height == world->head)
@@ -354,8 +357,9 @@ static void release_key(struct world *world)
 
 /* --- events --- */
 
-/* The rule knows that a home has moved only once the key has signed without the file, or the node has gone on without it. Until then, a node
- * that the agent cannot ask looks like one next to a spare: MOVE.md says so. */
+/* The rule knows that a home has moved only once the key has signed without the file, or the node
+ * has gone on without it. Until then, a node that the agent cannot ask looks like one next to a
+ * spare: MOVE.md says so. */
 static bool is_moved_home_known(const struct world *world)
 {
     return !world->has_home_moved || world->history.is_file_unused ||
@@ -468,7 +472,8 @@ static void search_events(const struct world *world, int events)
 
 /* --- sources --- */
 
-/* Checks that of three sources only those count as witnesses that show the chain as it is, or as a second one confirms it. */
+/* Checks that of three sources only those count as witnesses that show the chain as it is, or as a
+ * second one confirms it. */
 static void search_sources(void)
 {
     static const int64_t ages_ms[] = {-STEP_MS, 0, BLOCK_MS, STEP_MS, 2 * STEP_MS, EPOCH_MS};

@@ -1,5 +1,6 @@
-/* Plays every short history of a host and a spare with its key. The world knows who has made each signature; the rules get what an agent
- * could see. A block takes one second, and its votes have its height as their time. */
+/* Plays every short history of a host and a spare with its key. The world knows who has made each
+ * signature; the rules get what an agent could see. A block takes one second, and its votes have
+ * its height as their time. */
 #include "tests/model/key_search.h"
 
 #include <stdio.h>
@@ -42,8 +43,8 @@ struct key_world {
     uint8_t signers[HEIGHTS];
     uint64_t head;
     bool has_halted, node_runs, spare_runs;
-    uint32_t
-        spare_blocks; /* that the spare has signed since the node's exit, a power cut or a release */
+    /* that the spare has signed since the node's exit, a power cut or a release */
+    uint32_t spare_blocks;
     bool owes_release; /* the agent could know of the spare, and no one has released the node */
     uint32_t quiet;    /* blocks since the spare last ran */
     /* What the agent knows. */
@@ -68,7 +69,8 @@ static struct instant get_time_after(uint64_t height)
     return (struct instant){(int64_t)height * 1000 + 500};
 }
 
-/* Judges the key's signatures in the last blocks, and returns how many of the latest have no foreign one. */
+/* Judges the key's signatures in the last blocks, and returns how many of the latest have no
+ * foreign one. */
 static uint32_t search_last_blocks(struct key_world *world)
 {
     uint32_t quiet = 0;
@@ -131,7 +133,8 @@ static void end_node(struct key_world *world, bool is_seen)
     world->is_new = !is_seen;
 }
 
-/* Checks for how long a start waits for evidence, if the others answer as in `sight` or not at all. */
+/* Checks for how long a start waits for evidence, if the others answer as in `sight` or not at
+ * all. */
 static void check_delays(const struct key_world *world, const struct key_sight *sight)
 {
     const struct key_sight silence = {.has_sources = sight->has_sources,
@@ -150,8 +153,9 @@ static void check_delays(const struct key_world *world, const struct key_sight *
                           "a copy of the host starts before its original has signed again");
 }
 
-/* Plays a start that waits without a signing state, while a signature is seen each second up to `last_ms`, and one answer in three is
- * lost. Returns when the wait ends, or -1 if the start is barred. */
+/* Plays a start that waits without a signing state, while a signature is seen each second up to
+ * `last_ms`, and one answer in three is lost. Returns when the wait ends, or -1 if the start is
+ * barred. */
 static int64_t wait_without_state(int64_t last_ms)
 {
     const int64_t since_ms = 1;
@@ -177,7 +181,8 @@ static void check_waits_without_state(void)
                       "never-jailed", "the node's own last vote before a halt keeps it down");
 }
 
-/* Asks the start gate. A node that starts catches up and signs a block before the agent reads the last blocks from it. */
+/* Asks the start gate. A node that starts catches up and signs a block before the agent reads the
+ * last blocks from it. */
 static void try_start(struct key_world *world)
 {
     const struct key_sight sight = look_around(world);

@@ -4,9 +4,11 @@
 
 #include <stdint.h>
 
-/* Plays every sequence of up to `events` events, and returns how many there were. It exits with status 1 at a violation. */
+/* Plays every sequence of up to `events` events, and returns how many there were. It exits with
+ * status 1 at a violation. */
 uint64_t key_search_run(int events);
-/* Does the same for the rule that judges each signature (coord/key_history.h), in key_history_search.c. */
+/* Does the same for the rule that judges each signature (coord/key_history.h), in
+ * key_history_search.c. */
 uint64_t key_history_search_run(int events);
 
 #endif

@@ -69,7 +69,8 @@ void bring_version(struct host *host, enum version named)
     life_take_event(&host->record.life, &sight, LIFE_VERSION_IS_BROUGHT);
 }
 
-/* Ends the request of a plan that no longer stands. A turn that has stopped the node only starts it again. */
+/* Ends the request of a plan that no longer stands. A turn that has stopped the node only starts it
+ * again. */
 static void end_withdrawn_request(struct host *host)
 {
     const struct request_plans plans = {.scheduled =
@@ -141,7 +142,8 @@ void decide(struct host *host, bool is_retry_due)
         begin_step(host);
 }
 
-/* Returns what the upgrade at the height wants. A node that the agent has stopped for it shows nothing, so the record has to. */
+/* Returns what the upgrade at the height wants. A node that the agent has stopped for it shows
+ * nothing, so the record has to. */
 enum owner_goal find_upgrade_goal(const struct host *host)
 {
     const struct life *life = &host->record.life;
@@ -175,7 +177,8 @@ void check_that_key_is_watched(const struct host *host)
     require(!host->runs || owner_decide(&record, &sight).verb == OWNER_KILL, "key-watched");
 }
 
-/* The node shows the block at which it hangs. The one in chain.others shows the present, or a block from before that. */
+/* The node shows the block at which it hangs. The one in chain.others shows the present, or a block
+ * from before that. */
 void check_that_hang_is_not_excused(const struct host *host)
 {
     const struct instant stuck = {LIMIT_MS}, hang = {2 * LIMIT_MS}, now = {4 * LIMIT_MS};

@@ -1,4 +1,5 @@
-/* A command that places the patch's file and requests its turn, in the search of a version's life (life_world.h). */
+/* A command that places the patch's file and requests its turn, in the search of a version's life
+ * (life_world.h). */
 #include "tests/model/life_world.h"
 
 bool is_placing_event(enum event event)

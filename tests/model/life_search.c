@@ -1,6 +1,7 @@
-/* Searches every order of events in the life of a version (coord/life.h) for a step of the node's owner that breaks an invariant. Any
- * step can fail, and the agent can be killed before it, or after its work and before that is recorded. From each state the search also
- * lets the accidents stop, and checks that the node comes to run a proven version.
+/* Searches every order of events in the life of a version (coord/life.h) for a step of the node's
+ * owner that breaks an invariant. Any step can fail, and the agent can be killed before it, or
+ * after its work and before that is recorded. From each state the search also lets the accidents
+ * stop, and checks that the node comes to run a proven version.
  *
  * Each world has a part of the events, and is searched with a host for each of the four drivers.
  * The search also fails if no world reaches a row of the table. */

@@ -1,8 +1,8 @@
 /* Searches every order of events on a small simulated host for a step of the node's owner that
- * breaks an invariant (coord/HOST.md). The agent can be killed at any moment, and any step can fail.
- * From each state it also lets the accidents stop, and checks that all that was asked for ends.
- * Each world has a part of the events, since all of them together have too many orders. It is searched
- * with a driver that keeps the node up, and with one that starts it only in a step. */
+ * breaks an invariant (coord/HOST.md). The agent can be killed at any moment, and any step can
+ * fail. From each state it also lets the accidents stop, and checks that all that was asked for
+ * ends. Each world has a part of the events, since all of them together have too many orders. It is
+ * searched with a driver that keeps the node up, and with one that starts it only in a step. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -214,8 +214,8 @@ static void check_step(const struct host *host, bool was_held)
     enum owner_step step = doing->step;
     bool changes_files = step != OWNER_STOP && step != OWNER_START &&
                          !(step == OWNER_PUT_DATA && host->has_attempts_version);
-    bool is_turns =
-        doing->cause == CAUSE_TURN; /* its driver stops a node that a boot has started */
+    /* its driver stops a node that a boot has started */
+    bool is_turns = doing->cause == CAUSE_TURN;
     require(!changes_files || is_turns || !host->runs, "whole");
     require(!was_held, "held-down");
     require(!host->is_suspended || doing->cause == CAUSE_LADDER || step == OWNER_STOP, "one-chain");

@@ -1,5 +1,6 @@
-/* Which of the broken variants in variants.txt is active: none, or number $STAGGER_VARIANT of the list. The copies of the
- * sources that variants.py makes ask for it; no other source knows of them. */
+/* Which of the broken variants in variants.txt is active: none, or number $STAGGER_VARIANT of the
+ * list. The copies of the sources that variants.py makes ask for it; no other source knows of
+ * them. */
 #ifndef STAGGER_TESTS_VARIANT_H
 #define STAGGER_TESTS_VARIANT_H
 

@@ -4,11 +4,12 @@
  *     fault_injector refuse N ...                            that call fails with ENOSPC
  *     fault_injector fill N ...                              so does every later call that needs room
  *
- * REPORT gets a line with the name of each call that was counted. With N = 0 nothing goes wrong. The exit status is the program's, 137 if it
- * was killed, and 77 if the kernel cannot do this.
+ * REPORT gets a line with the name of each call that was counted. With N = 0 nothing goes wrong.
+ * The exit status is the program's, 137 if it was killed, and 77 if the kernel cannot do this.
  *
- * The kernel itself reports the calls (seccomp_unotify(2)), so those of all threads and of the C library count, but not those of children.
- * A kill at any other call leaves the same files as a kill at the next one of these.
+ * The kernel itself reports the calls (seccomp_unotify(2)), so those of all threads and of the C
+ * library count, but not those of children. A kill at any other call leaves the same files as a
+ * kill at the next one of these.
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -1,4 +1,5 @@
-/* Fuzzes the judge of a node's TOML files: any text gets a verdict, and any mistake has its line. */
+/* Fuzzes the judge of a node's TOML files: any text gets a verdict, and any mistake has its
+ * line. */
 #include <assert.h>
 #include <stdint.h>
 #include <stdlib.h>

@@ -1,4 +1,5 @@
-/* Implements the fixture of incident_world.h: the fakes around the agent, and the passing of time. */
+/* Implements the fixture of incident_world.h: the fakes around the agent, and the passing of
+ * time. */
 #include "tests/node/incident_world.h"
 
 #include <dirent.h>

@@ -1,4 +1,5 @@
-/* What the agent says and does near jail and after it, on a chain that jails after 120 missed blocks of 240. */
+/* What the agent says and does near jail and after it, on a chain that jails after 120 missed
+ * blocks of 240. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -623,7 +623,8 @@ static void no_turn_stands_still_without_a_reason(void **state)
     }
 }
 
-/* At the idle pace, a chain with a block each second would have made the next one before the join is sent. */
+/* At the idle pace, a chain with a block each second would have made the next one before the join
+ * is sent. */
 static void an_agent_that_stands_back_sees_blocks_at_once(void **state)
 {
     (void)state;

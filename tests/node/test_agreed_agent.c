@@ -1,5 +1,5 @@
-/* Tests what the agent concludes for an upgrade at a height from a node, a supervisor and a clock that
- * are fakes. The node's home and the agent's folder are real. */
+/* Tests what the agent concludes for an upgrade at a height from a node, a supervisor and a clock
+ * that are fakes. The node's home and the agent's folder are real. */
 #include <ftw.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -79,7 +79,8 @@ static void ignore_change(struct agent *changed)
     (void)changed;
 }
 
-/* Creates an agent with the driver `command`, in a new folder that becomes the working directory. */
+/* Creates an agent with the driver `command`, in a new folder that becomes the working
+ * directory. */
 static int set_up_agent(void **state)
 {
     char config[4 * PATH_MAX], here[PATH_MAX];
@@ -222,7 +223,8 @@ static void a_node_that_catches_up_can_halt_between_two_answers(void **state)
     assert_int_equal(record->stage, AGREED_HALTED);
 }
 
-/* A driver that is about to restart the node does not call it down, so its last answer still counts. */
+/* A driver that is about to restart the node does not call it down, so its last answer still
+ * counts. */
 static void a_silent_exit_is_recorded_as_soon_as_it_is_shown(void **state)
 {
     (void)state;
@@ -258,7 +260,8 @@ static void after_a_silent_exit_only_a_restart_starts_the_node(void **state)
 }
 
 /* Returns whether the gate keeps the node down after it has written its data last so long after its
- * last answer. That was an hour ago, 300 blocks below the height, which the chain has passed since. */
+ * last answer. That was an hour ago, 300 blocks below the height, which the chain has passed
+ * since. */
 static bool is_held_after_exit(int64_t written_after_s)
 {
     struct start_facts facts = {.is_at_halt_height = false};

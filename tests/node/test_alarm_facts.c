@@ -1,4 +1,5 @@
-/* Tests the facts that an agent gathers for the last alarm, and what a restart at once makes of them. */
+/* Tests the facts that an agent gathers for the last alarm, and what a restart at once makes of
+ * them. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -23,9 +23,9 @@ static void test_details_move_and_conditions_stay(void **state)
         "it is down: its log has a long line; stop the spare; then `stagger unpause` starts it";
     (void)state;
     expect_text(text, SHELL_LINE("stagger", "unpause"), 13, text);
-    expect_text(
-        text, SHELL_LINE("stagger", "unpause"), 12,
-        "it is down; stop the spare; then `stagger unpause` starts it. Details: its log has a long line");
+    expect_text(text, SHELL_LINE("stagger", "unpause"), 12,
+                "it is down; stop the spare; then `stagger unpause` starts it. Details: "
+                "its log has a long line");
 }
 
 static void test_a_long_text_gets_a_command(void **state)

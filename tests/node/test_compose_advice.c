@@ -1,4 +1,5 @@
-/* Tests what the agent asks the operator to do after it has replaced a container of Docker Compose. */
+/* Tests what the agent asks the operator to do after it has replaced a container of Docker
+ * Compose. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,5 @@
-/* What is synced before a switch, a backup or an exchange of the data relies on it. This program's own fsync() notes each call. */
+/* What is synced before a switch, a backup or an exchange of the data relies on it. This program's
+ * own fsync() notes each call. */
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>

@@ -1,5 +1,5 @@
-/* Tests what the agent asks of its group's rule, and what it does with the answer. The group is made
- * by hand: this node is the first of three, and no time of the test's own matters. */
+/* Tests what the agent asks of its group's rule, and what it does with the answer. The group is
+ * made by hand: this node is the first of three, and no time of the test's own matters. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

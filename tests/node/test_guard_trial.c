@@ -104,7 +104,8 @@ static void a_node_names_the_switch_that_it_needs(void **state)
     (void)state;
     static const char *const lines[] = {
         "panic: Handler for \"v 2\" instate upgrade is not set",
-        "ERR CONSENSUS FAILURE!!! err=\"Handler for \\\"v 2\\\" instate upgrade is not set\" stack=x"};
+        "ERR CONSENSUS FAILURE!!! err=\"Handler for \\\"v 2\\\" instate upgrade is "
+        "not set\" stack=x"};
     char name[8];
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
         struct failure_line found = {.kind = FAILURE_NONE};
@@ -125,8 +126,8 @@ static void a_rejected_proposal_is_no_failure(void **state)
         "\""};
     static const char *const failures[] = {
         "ERR CONSENSUS FAILURE!!! err=\"+2/3 committed an invalid block: " WRONG_HASH "\"",
-        "ERR CONSENSUS FAILURE!!! err=\"precommit step; +2/3 prevoted for an invalid block: " WRONG_HASH
-        "\"",
+        "ERR CONSENSUS FAILURE!!! err=\"precommit step; "
+        "+2/3 prevoted for an invalid block: " WRONG_HASH "\"",
         "ERR Error in validation err=\"" WRONG_HASH "\" module=blocksync",
         "panic: state.AppHash does not match AppHash after replay. Got"};
     for (size_t i = 0; i < sizeof rejections / sizeof *rejections; i++)
@@ -183,7 +184,8 @@ static void set_path(enum setting setting, const char *name)
     assert_true(settings_read_flag((struct settings *)agent->settings, setting, path, &fault));
 }
 
-/* The node logs `text` and exits, long after its previous exit. Returns whether its signer gets the blame. */
+/* The node logs `text` and exits, long after its previous exit. Returns whether its signer gets the
+ * blame. */
 static bool is_exit_excused(const char *text)
 {
     agent->guard.cause.signer.seen_ms -= MINUTE_MS;
@@ -408,9 +410,9 @@ static void a_failed_installation_leads_not_back_over_the_height(void **state)
     install_over_spanning_trial();
     agent->core.memory.failed = true;
     assert_int_equal(ask_for(STEP_RESTORE), STEP_START);
-    assert_int_equal(agent->owner.life.stage,
-                     LIFE_ON_TRIAL); /* the start is refused in LIFE_RETURNING */
-    poll_at_height(0, 0);            /* as after a restart of the agent */
+    /* the start is refused in LIFE_RETURNING */
+    assert_int_equal(agent->owner.life.stage, LIFE_ON_TRIAL);
+    poll_at_height(0, 0); /* as after a restart of the agent */
     assert_int_equal(ask_for(STEP_RESTORE), STEP_START);
 }
 
@@ -573,7 +575,8 @@ static void a_node_is_in_sync_only_after_a_recent_block(void **state)
     assert_false(guard_is_node_in_sync(agent));
 }
 
-/* Saves the record of a switch as 0.3.0 has it, and returns what the life is then, also after it has been saved. */
+/* Saves the record of a switch as 0.3.0 has it, and returns what the life is then, also after it
+ * has been saved. */
 static const struct life *load_earlier_switch(const char *stage, bool owes_start)
 {
     const char *dir = agent_dir(agent);

@@ -129,9 +129,9 @@ static void unused_versions_are_listed(void **state)
         "genesis/bin/my-noded upgrades/v1/upgrade-info.json upgrades/v1/bin/my-noded",
         "");
     expect_unused_versions("touch upgrades/v2/bin/my-noded", "v2");
-    expect_unused_versions(
-        "ln -sfn upgrades/v1 current && echo '{\"name\":\"v1\",\"height\":30}' >current/upgrade-info.json",
-        "");
+    expect_unused_versions("ln -sfn upgrades/v1 current && echo '{\"name\":\"v1\",\"height\":30}' "
+                           ">current/upgrade-info.json",
+                           "");
 }
 
 int main(void)

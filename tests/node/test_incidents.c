@@ -1,7 +1,7 @@
-/* Tests what an operator reads during an incident. The tables in incidents_*.c describe each incident
- * by what happens, and by what an informed colleague would say about it in ten seconds. All five
- * outputs must say that, and nothing else, within a minute of its start. They must be calm before
- * it, and again a minute after its end, apart from a closing message.
+/* Tests what an operator reads during an incident. The tables in incidents_*.c describe each
+ * incident by what happens, and by what an informed colleague would say about it in ten seconds.
+ * All five outputs must say that, and nothing else, within a minute of its start. They must be calm
+ * before it, and again a minute after its end, apart from a closing message.
  *
  *     test_incidents            runs all incidents
  *     test_incidents signer     runs those whose name contains this word, and prints the outputs
@@ -433,8 +433,8 @@ static void a_plain_cancel_keeps_a_version_that_signs_without_rpc(void **state)
     night_end();
 }
 
-/* Sets up the fixture, and plays the beginning of the upgrade's incident with this name. Returns what
- * the agent remembers of the upgrade. */
+/* Sets up the fixture, and plays the beginning of the upgrade's incident with this name. Returns
+ * what the agent remembers of the upgrade. */
 static struct ladder_memory *begin_upgrade_incident(const char *name)
 {
     const struct night *one = nights_of_upgrade;

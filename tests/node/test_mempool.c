@@ -62,7 +62,8 @@ static void closing_and_opening_restores_the_file(void **state)
         const char *before, *closed;
     } cases[] = {
         {"[mempool]\nsize = 5000\n", "[mempool]\nsize = " CLOSED "size = 5000\n"},
-        {"size = 1\n[rpc]\nsize = 2\n\n[ mempool ] # here\nrecheck = true\n  size=5000   # enough\ncache_size = 3\n"
+        {"size = 1\n[rpc]\nsize = 2\n\n[ mempool ] # here\nrecheck = true\n"
+         "  size=5000   # enough\ncache_size = 3\n"
          "[p2p]\nsize = 4",
          "size = 1\n[rpc]\nsize = 2\n\n[ mempool ] # here\nrecheck = true\n  size=" CLOSED
          "  size=5000   # enough\ncache_size = 3\n[p2p]\nsize = 4"},

@@ -192,9 +192,12 @@ static void file_with_unknown_fields_is_read(void **state)
     struct fault fault;
     (void)state;
     write_messages_file(
-        "{\"version\":1,\"name\":\"n\",\"next\":5,\"new\":{},\"told\":[{\"kind\":\"halted\",\"id\":\"n-2\",\"about\":\"v2\","
-        "\"once\":false},{\"kind\":\"flood\"}],\"queue\":[{\"kind\":\"halted\",\"id\":\"n-2\",\"began\":\"n-2\",\"level\":"
-        "\"warning\",\"over\":false,\"time_ms\":5,\"who\":\"a\",\"chain_id\":\"c\",\"text\":\"t\",\"due\":[\"pigeon\",\"slack\"],"
+        "{\"version\":1,\"name\":\"n\",\"next\":5,\"new\":{},\"told\":[{\"kind\":\"halted\","
+        "\"id\":\"n-2\",\"about\":\"v2\","
+        "\"once\":false},{\"kind\":\"flood\"}],\"queue\":[{\"kind\":\"halted\",\"id\":\"n-2\","
+        "\"began\":\"n-2\",\"level\":"
+        "\"warning\",\"over\":false,\"time_ms\":5,\"who\":\"a\",\"chain_id\":\"c\",\"text\":\"t\","
+        "\"due\":[\"pigeon\",\"slack\"],"
         "\"begun\":[]},{\"kind\":\"halted\",\"due\":[\"pigeon\"]},7]}");
     assert_true(queue_file_read(&file, folder, &fault));
     assert_int_equal(file.reported_count, 1);

@@ -1,4 +1,5 @@
-/* Tests that the newest lines of a unit's journal are read, in their order, from a `journalctl` like that of systemd 239. */
+/* Tests that the newest lines of a unit's journal are read, in their order, from a `journalctl`
+ * like that of systemd 239. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,7 +13,8 @@
 #include "node/base/wake.h"
 #include "node/driver/node_log.h"
 
-/* The journal has the lines 1 to 3000. With --lines it begins that many lines before the end, in either direction. */
+/* The journal has the lines 1 to 3000. With --lines it begins that many lines before the end, in
+ * either direction. */
 static const char journalctl[] = "#!/bin/sh\n"
                                  "case \"$*\" in\n"
                                  "*--lines*--reverse* | *--reverse*--lines*) seq 2001 -1 1002 ;;\n"

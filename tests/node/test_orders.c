@@ -34,10 +34,10 @@ static void missing_programs_are_refused(void **state)
 {
     char text[FAULT_MAX];
     (void)state;
-    assert_true(are_commands_runnable("[hooks]\npre_stop = sh -c 'sudo true'\n",
-                                      text)); /* this user might be allowed to */
-    assert_true(are_commands_runnable("[command]\nstop = /no/such\n",
-                                      text)); /* not this driver's setting */
+    /* this user might be allowed to */
+    assert_true(are_commands_runnable("[hooks]\npre_stop = sh -c 'sudo true'\n", text));
+    /* not this driver's setting */
+    assert_true(are_commands_runnable("[command]\nstop = /no/such\n", text));
     assert_false(are_commands_runnable("[hooks]\npre_stop = /no/such\n", text));
     assert_non_null(strstr(text, "hooks.pre_stop: \"/no/such\" is not an executable"));
     assert_false(

@@ -1,5 +1,5 @@
-/* Tests that planned work is quiet while it keeps to its time (node/status/planned.h), and how single
- * events are notified. */
+/* Tests that planned work is quiet while it keeps to its time (node/status/planned.h), and how
+ * single events are notified. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -105,7 +105,8 @@ static void a_slow_start_within_the_expected_time_is_quiet(void **state)
     assert_int_equal(world_state(&night.chain), COORD_DONE);
 }
 
-/* The node is the only source. Its first answer names a new head, and the blocks below that are read a moment later. */
+/* The node is the only source. Its first answer names a new head, and the blocks below that are
+ * read a moment later. */
 static void blocks_that_a_returning_node_shows_get_time_to_be_read(void **state)
 {
     (void)state;
@@ -120,7 +121,8 @@ static void blocks_that_a_returning_node_shows_get_time_to_be_read(void **state)
     assert_true(night.agent->turn.started);
 }
 
-/* The node is the only source. It is in sync before the core has seen the blocks that it has missed. */
+/* The node is the only source. It is in sync before the core has seen the blocks that it has
+ * missed. */
 static void the_wait_for_a_signature_counts_from_when_the_node_is_in_sync(void **state)
 {
     (void)state;

@@ -1,4 +1,5 @@
-/* Tests the answers in which Sei and CometBFT's libp2p differ from the usual ones (node/ANSWERS.md). */
+/* Tests the answers in which Sei and CometBFT's libp2p differ from the usual ones
+ * (node/ANSWERS.md). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -169,7 +169,8 @@ static void what_cannot_be_read_is_left_out(void **state)
         "{\"version\":1,\"owner\":{\"requests\":[7,"
         "{\"id\":2,\"owner\":\"plan\",\"kind\":\"install\",\"target\":\"v2\",\"stage\":\"failed\"},"
         "{\"id\":2,\"owner\":\"plan\",\"kind\":\"install\",\"target\":\"v2\",\"stage\":\"done\"},"
-        "{\"id\":3,\"owner\":\"ladder\",\"kind\":\"install\",\"target\":\"v2\",\"stage\":\"done\"}]}}");
+        "{\"id\":3,\"owner\":\"ladder\",\"kind\":\"install\",\"target\":\"v2\","
+        "\"stage\":\"done\"}]}}");
     assert_int_equal(agent->owner.requests.count, 1);
     assert_int_equal(requests_find_latest(&agent->owner.requests, "v2")->stage, REQUEST_FAILED);
 }

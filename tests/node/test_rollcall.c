@@ -209,7 +209,8 @@ static void expect_refusal(json_t *answer, const char *words)
         fail_msg("\"%s\" lacks \"%s\"", fault.text, words);
 }
 
-/* Returns a good answer in which the first prevote is replaced by this value, or removed for NULL. */
+/* Returns a good answer in which the first prevote is replaced by this value, or removed for
+ * NULL. */
 static json_t *make_answer_with_vote(json_t *vote)
 {
     json_t *answer = make_answer("101/0/4", "A--0-/-----");

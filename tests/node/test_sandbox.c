@@ -1,5 +1,6 @@
-/* What a process in the sandbox can and cannot do, with each version of Landlock up to this kernel's. Every file, socket and process that it
- * tries is the test's own, and each try is first shown to work outside. */
+/* What a process in the sandbox can and cannot do, with each version of Landlock up to this
+ * kernel's. Every file, socket and process that it tries is the test's own, and each try is first
+ * shown to work outside. */
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <setjmp.h>

@@ -1,4 +1,5 @@
-/* Whose change of the remote signer's line it was: the operator's, or that of a version as it started. */
+/* Whose change of the remote signer's line it was: the operator's, or that of a version as it
+ * started. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -25,7 +26,8 @@ static void write_signer(const char *signer)
     assert_int_equal(fclose(file), 0);
 }
 
-/* Returns whether an emptied line counts as the operator's, if it happens between the last two of these sights. */
+/* Returns whether an emptied line counts as the operator's, if it happens between the last two of
+ * these sights. */
 static bool is_operators(struct signer_sight first, struct signer_sight before,
                          struct signer_sight after)
 {

@@ -264,7 +264,8 @@ static void print_check_line(FILE *out, const json_t *status)
     (void)status_check(out, status);
 }
 
-/* Checks that the first line is a verdict that agrees with `--check` and with the lines below it. */
+/* Checks that the first line is a verdict that agrees with `--check` and with the lines below
+ * it. */
 static void check_verdict(const json_t *status, const char *page)
 {
     char *check = print_to_text(print_check_line, status);

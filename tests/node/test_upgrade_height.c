@@ -261,8 +261,8 @@ static void test_info_file_alone_makes_nothing_due(void **state)
         by_hand = {.asked = plan, .head = PLAN},
         beyond = {.asked = plan, .node = HEIGHT_NODE_ANSWERS, .stored = 51, .applied = 50};
     (void)state;
-    assert_int_equal(height_find_due_plan(&early).height,
-                     0); /* cosmovisor add-upgrade --upgrade-height */
+    /* cosmovisor add-upgrade --upgrade-height */
+    assert_int_equal(height_find_due_plan(&early).height, 0);
     assert_int_equal(height_find_due_plan(&crash).height, 0);
     assert_int_equal(height_find_due_plan(&by_hand).height, 0);
     assert_int_equal(height_find_due_plan(&beyond).height, 0);
@@ -464,11 +464,12 @@ static void test_batch_of_plans_is_taken_in_order(void **state)
 static void test_versions_before_last_upgrade_are_past(void **state)
 {
     static const char make[] =
-        "cd %s && mkdir -p data cosmovisor/genesis/bin && for v in v1 v1.1 v2 v2.1 v2.2; do mkdir -p "
-        "cosmovisor/upgrades/$v/bin; touch cosmovisor/upgrades/$v/bin/noded; done; touch "
+        "cd %s && mkdir -p data cosmovisor/genesis/bin && for v in v1 v1.1 v2 v2.1 v2.2; do mkdir "
+        "-p cosmovisor/upgrades/$v/bin; touch cosmovisor/upgrades/$v/bin/noded; done; touch "
         "cosmovisor/genesis/bin/noded; cd cosmovisor; for v in v1 v1.1; do echo "
-        "'{\"name\":\"v1\",\"height\":9}' >upgrades/$v/upgrade-info.json; done; for v in v2 v2.1; do echo "
-        "'{\"name\":\"v2\",\"height\":50}' >upgrades/$v/upgrade-info.json; done; ln -s upgrades/v2.1 current";
+        "'{\"name\":\"v1\",\"height\":9}' >upgrades/$v/upgrade-info.json; done; for v in v2 v2.1; "
+        "do echo '{\"name\":\"v2\",\"height\":50}' >upgrades/$v/upgrade-info.json; done; ln -s "
+        "upgrades/v2.1 current";
     static const struct {
         const char *version;
         bool past;

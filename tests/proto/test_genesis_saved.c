@@ -129,7 +129,8 @@ static void an_archive(void **state)
 static void what_it_is_instead(void **state)
 {
     static const char *const cases[][2] = {
-        {"{\"jsonrpc\":\"2.0\",\"id\":-1,\"result\":{\"chunk\":\"1\",\"total\":\"5\",\"data\":\"eyJh\"}}",
+        {"{\"jsonrpc\":\"2.0\",\"id\":-1,\"result\":{\"chunk\":\"1\",\"total\":\"5\","
+         "\"data\":\"eyJh\"}}",
          "part after part is expected"},
         {"{\"chain_id\":\"caf\xe9\"}", "not in UTF-8"},
         {"{\"chain_id\":\"a\"}\n{\"chain_id\":\"b\"}", "the JSON ends here"},

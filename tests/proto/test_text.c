@@ -51,11 +51,12 @@ static void spellings_of_one_text(void **state)
     assert_cleans_to("", 0, "");
     assert_cleans_to(LITTLE, sizeof LITTLE - 1, "a\nb\xc3\xbc\xf0\x9f\x98\x80");
     assert_cleans_to(BIG, sizeof BIG - 1, "a\nb\xc3\xbc\xf0\x9f\x98\x80");
+    /* an unpaired surrogate */
     assert_cleans_to("\xff\xfe\x3d\xd8"
                      "a\0",
                      6,
                      "\xef\xbf\xbd"
-                     "a"); /* an unpaired surrogate */
+                     "a");
     assert_cleans_to("gew\xe4hlt", 7, "gew\xe4hlt");
 }
 

@@ -23,8 +23,8 @@
     "\"\n" more
 
 static const struct {
-    const char *text,
-        *expected; /* "kind: name=power ... [name: why it is left out] ...", or a part of the error */
+    /* "kind: name=power ... [name: why it is left out] ...", or a part of the error */
+    const char *text, *expected;
 } cases[] = {
     {PAGE(ONE("AA", "30") "," ONE("AB", "20"), "2"), "2: validator 0=30 validator 1=20"},
     {PAGE(ONE("AA", "1") "," ONE("AB", "1"), "2"), "0: validator 0=1 validator 1=1"},
@@ -107,7 +107,8 @@ static const struct {
     {"name;power\na;1,5 Mio. ATOM\nb;900 Tsd. ATOM\n", "2: a=1500000 b=900000"},
     {"name,power\na,4 ATOM\nb,3000000uatom\n", "have different units"},
     {"name,power\na,5\nb,4\nEU Total,9\nc,2\nUS Total,2\nGrand Total,11\nMax,5\n",
-     "2: a=5 b=4 c=2 [EU Total: a total] [US Total: a total] [Grand Total: a total] [Max: a total]"},
+     "2: a=5 b=4 c=2 [EU Total: a total] [US Total: a total] [Grand Total: "
+     "a total] [Max: a total]"},
     {"name,power\nИтого,9\na,5\nb,4\nTotal bonded,15\n",
      "2: a=5 b=4 [Итого: a total] [Total bonded: a total]"},
     {"name,power\na,5\nTotal Node,5\nMax,4\nc,4\n", "2: a=5 Total Node=5 Max=4 c=4"},

@@ -1,5 +1,5 @@
-/* Sanitizers make a test four times slower. Of a long list of like cases a build with them takes one in n, any other
- * build all of them. */
+/* Sanitizers make a test four times slower. Of a long list of like cases a build with them takes
+ * one in n, any other build all of them. */
 #ifndef STAGGER_TESTS_SUPPORT_EFFORT_H
 #define STAGGER_TESTS_SUPPORT_EFFORT_H
 

@@ -1,7 +1,8 @@
-/* Counts the blocks that the validators of a plain Cosmos SDK chain miss, and jails them as x/slashing does.
+/* Counts the blocks that the validators of a plain Cosmos SDK chain miss, and jails them as
+ * x/slashing does.
  *
- * A jailed validator is PAUSED in the model. The chain has no messages of its own, so DCL's disable-node jails a validator on
- * purpose, and enable-node stands for MsgUnjail. */
+ * A jailed validator is PAUSED in the model. The chain has no messages of its own, so DCL's
+ * disable-node jails a validator on purpose, and enable-node stands for MsgUnjail. */
 #include "sim/devnet/app/internal.h"
 
 #define STILL_JAILED 4

@@ -1,6 +1,6 @@
-/* Answers x/gov's query for proposals on a plain Cosmos SDK chain. The simulated vote is simpler than
- * the real one: the first validators vote as DCL's trustees do (dcl.c), each with one voice, and the
- * vote ends as soon as it is decided, or else after APP_VOTING_MS. */
+/* Answers x/gov's query for proposals on a plain Cosmos SDK chain. The simulated vote is simpler
+ * than the real one: the first validators vote as DCL's trustees do (dcl.c), each with one voice,
+ * and the vote ends as soon as it is decided, or else after APP_VOTING_MS. */
 #include <stdlib.h>
 
 #include "proto/answer/json.h"

@@ -19,8 +19,8 @@ static bool would_vote(const struct chain *c, uint32_t node, int64_t now_ms)
            (c->state.first || peer->height + 1 >= c->state.height);
 }
 
-/* Adds the prevotes of a late block: those of the nodes that are there, and the earlier ones of this
- * round. If they are enough, the nodes that are there precommit. */
+/* Adds the prevotes of a late block: those of the nodes that are there, and the earlier ones of
+ * this round. If they are enough, the nodes that are there precommit. */
 static void add_late_votes(const struct chain *c, int64_t now_ms, struct devnet_round *round)
 {
     const struct chain_set *set = &c->state.set;

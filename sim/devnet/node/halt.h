@@ -1,5 +1,6 @@
-/* Makes a node obey `halt-height`, as the versions of Cosmos SDK do. The flag --halt-height overrules
- * the variable (DCLD_HALT_HEIGHT), which overrules config/app.toml; all are read at the start.
+/* Makes a node obey `halt-height`, as the versions of Cosmos SDK do. The flag --halt-height
+ * overrules the variable (DCLD_HALT_HEIGHT), which overrules config/app.toml; all are read at the
+ * start.
  *
  *     version's name has   at halt-height = H                     each further start
  *     -sdk-0.47            executes H and exits with status 130   executes one more block, and exits

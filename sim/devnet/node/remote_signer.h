@@ -1,5 +1,5 @@
-/* Imitates what a node of CometBFT 0.38 does with a remote signer. The devnet's node always signs by
- * itself; its signer counts as away while the file `signer-away` is in its home.
+/* Imitates what a node of CometBFT 0.38 does with a remote signer. The devnet's node always signs
+ * by itself; its signer counts as away while the file `signer-away` is in its home.
  *
  *     away at the start     the node exits with status 1 after 3 s, before it opens its RPC
  *     lost later            it takes no blocks, keeps answering, logs a timeout every 3 s, and does

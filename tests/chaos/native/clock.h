@@ -1,17 +1,21 @@
-/* The clock of a story: one virtual time for all its processes, which moves only while all of them wait.
+/* The clock of a story: one virtual time for all its processes, which moves only while all of them
+ * wait.
  *
  *     preload_time.c, in every process                     driver.c, in the harness
  *     clock_gettime()  reads `now_ns`                      waits until no thread can run
  *     poll(), sleep()  write a deadline, and block  <----  moves `now_ns` to the next deadline, and wakes those threads
  *
- * So work takes no time, an hour of waiting takes a second or two, and a busy machine changes nothing in a story. Deadlines are
- * rounded up to a grid, because a thread that polls every 50 ms would otherwise cost more than all the rest.
+ * So work takes no time, an hour of waiting takes a second or two, and a busy machine changes
+ * nothing in a story. Deadlines are rounded up to a grid, because a thread that polls every 50 ms
+ * would otherwise cost more than all the rest.
  *
- * A seed fixes the order of all events. One thread at a time has the baton. Any other that the kernel wakes only reports that it is ready,
- * and waits again (preload_order.c). When all is quiet, the driver draws who is next among those that are ready or due. Random bytes come
- * from the seed too (preload_random.c).
+ * A seed fixes the order of all events. One thread at a time has the baton. Any other that the
+ * kernel wakes only reports that it is ready, and waits again (preload_order.c). When all is quiet,
+ * the driver draws who is next among those that are ready or due. Random bytes come from the seed
+ * too (preload_random.c).
  *
- * Both sides map CLOCK_FILE. A story has a pid namespace of its own, so the ids of its threads are small enough to be indices.
+ * Both sides map CLOCK_FILE. A story has a pid namespace of its own, so the ids of its threads are
+ * small enough to be indices.
  */
 #ifndef STAGGER_TESTS_CHAOS_NATIVE_CLOCK_H
 #define STAGGER_TESTS_CHAOS_NATIVE_CLOCK_H
@@ -29,10 +33,11 @@
 #define NS_PER_MS INT64_C(1000000)
 #define NS_PER_S INT64_C(1000000000)
 #define CLOCK_NEVER INT64_MAX
-#define CLOCK_EXACT_PARTS                                                                          \
-    40 /* a wait that is shorter than such a part of the grid is not rounded */
+/* a wait that is shorter than such a part of the grid is not rounded */
+#define CLOCK_EXACT_PARTS 40
 
-/* The wall clock at virtual time 0: 2050-01-01. Any earlier time of a file was written by the kernel, from the real clock. */
+/* The wall clock at virtual time 0: 2050-01-01. Any earlier time of a file was written by the
+ * kernel, from the real clock. */
 #define CLOCK_EPOCH_NS (INT64_C(2524608000) * NS_PER_S)
 
 struct clock_step {
@@ -43,7 +48,8 @@ struct clock_busy { /* a process that seems to use half of a processor for some 
     int64_t from_ns, until_ns;
 };
 
-/* A thread of ZeroMQ takes no signals, and waits on one epoll descriptor for its whole life. So that descriptor tells whether it was woken. */
+/* A thread of ZeroMQ takes no signals, and waits on one epoll descriptor for its whole life. So
+ * that descriptor tells whether it was woken. */
 struct clock_epoll {
     int32_t process, file;
     volatile int32_t is_waiting; /* on that descriptor, now; 0 for all other threads */
@@ -53,8 +59,9 @@ struct clock_shared {
     volatile int64_t now_ns;
     int64_t grid_ns;
     uint64_t seed; /* 0: nothing is seeded, as for commands that only borrow the clock */
-    /* `stagger devnet` measures lengths of time so many times more slowly, and sends as many times fewer heartbeats, which would be half
-     * of the cost of a story. Its wall clock, and so the time in its blocks, is everyone's. */
+    /* `stagger devnet` measures lengths of time so many times more slowly, and sends as many times
+     * fewer heartbeats, which would be half of the cost of a story. Its wall clock, and so the time
+     * in its blocks, is everyone's. */
     int64_t devnet_slowness;
     /* The program under test is killed before so many more changes of a folder; 0: it is not. */
     volatile int64_t changes_until_kill;
@@ -75,7 +82,8 @@ extern struct clock_shared *story_clock;
 /* Returns what gettid() does, without a call of the kernel. */
 pid_t get_own_thread(void);
 
-/* Returns once this thread has the baton, and whether it had to wait for that. Call it after anything that can block. */
+/* Returns once this thread has the baton, and whether it had to wait for that. Call it after
+ * anything that can block. */
 bool await_baton(void);
 /* Does the same after a wait for a condition, and lets go of its mutex meanwhile. */
 void await_baton_without(pthread_mutex_t *mutex);

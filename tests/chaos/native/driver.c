@@ -1,7 +1,8 @@
-/* Moves the clock of a story (clock.h). The harness calls it through ctypes, as process 1 of the story's namespace.
+/* Moves the clock of a story (clock.h). The harness calls it through ctypes, as process 1 of the
+ * story's namespace.
  *
- * All processes of a story share one processor. If the driver finds every thread asleep and was not interrupted while it checked,
- * nothing is in flight between them. */
+ * All processes of a story share one processor. If the driver finds every thread asleep and was not
+ * interrupted while it checked, nothing is in flight between them. */
 #include <fcntl.h>
 #include <poll.h>
 #include <sched.h>
@@ -56,8 +57,8 @@ void driver_set_kill_countdown(int64_t changes);
 int64_t driver_read_kill_countdown(void);
 void driver_set_backup_time(int64_t seconds);
 
-/* Returns the real time as files get it, which lags behind the clock. Linux gives a file whose time has been read the exact time, and
- * since 6.13 no later change of any file gets an earlier one. */
+/* Returns the real time as files get it, which lags behind the clock. Linux gives a file whose time
+ * has been read the exact time, and since 6.13 no later change of any file gets an earlier one. */
 static int64_t read_file_clock(void)
 {
     struct stat about;
@@ -94,7 +95,8 @@ static void shorten_slices(void)
     (void)syscall(SYS_sched_setattr, 0, &attributes, 0);
 }
 
-/* Returns 0, or -1 with errno. If a thread keeps running for real_patience_ns, the clock moves without it, which counts as lag. */
+/* Returns 0, or -1 with errno. If a thread keeps running for real_patience_ns, the clock moves
+ * without it, which counts as lag. */
 int driver_open(int64_t now_ns, int64_t real_patience_ns, int64_t grid_ns, int devnet_slowness)
 {
     int file = open(CLOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
@@ -135,8 +137,9 @@ static bool is_thread_known(int id)
     return false;
 }
 
-/* Adds the threads that have begun since all were last seen waiting. The last field of /proc/loadavg is the latest id that the namespace
- * has given out. A thread gets its id before /proc shows it, so an id that is missing there is tried again. */
+/* Adds the threads that have begun since all were last seen waiting. The last field of
+ * /proc/loadavg is the latest id that the namespace has given out. A thread gets its id before
+ * /proc shows it, so an id that is missing there is tried again. */
 static void find_new_threads(void)
 {
     char text[128] = "";
@@ -157,16 +160,18 @@ static void find_new_threads(void)
     }
 }
 
-/* Returns whether a thread in the processor's queue is still to run. It can also be one that has just gone to sleep, or that was preempted on
- * its way there. Reading this file waits until the thread has left the queue, or has woken up. */
+/* Returns whether a thread in the processor's queue is still to run. It can also be one that has
+ * just gone to sleep, or that was preempted on its way there. Reading this file waits until the
+ * thread has left the queue, or has woken up. */
 static bool is_still_running(const struct thread *thread)
 {
     char text[16] = "";
     return pread(thread->syscall_file, text, sizeof text - 1, 0) > 0 && *text == 'r';
 }
 
-/* Returns the letter that /proc shows, or 0 if the thread is gone. Most threads wait in poll() or for a lock, which wchan tells in half
- * the time. It is "0" for as long as the thread is in the processor's queue. */
+/* Returns the letter that /proc shows, or 0 if the thread is gone. Most threads wait in poll() or
+ * for a lock, which wchan tells in half the time. It is "0" for as long as the thread is in the
+ * processor's queue. */
 static char read_state(const struct thread *thread)
 {
     char place[64] = "", text[64] = "";
@@ -200,7 +205,8 @@ static bool is_due(int id)
     return shared->deadline_ns[id] != 0 && shared->deadline_ns[id] <= shared->now_ns;
 }
 
-/* Returns the thread's place in the next draw. The lowest of those that are ready or due comes first. */
+/* Returns the thread's place in the next draw. The lowest of those that are ready or due comes
+ * first. */
 static uint64_t draw_lot(int id)
 {
     return mix_bits(mix_bits(shared->seed, draws), (uint64_t)id);
@@ -234,12 +240,14 @@ static int find_epoll_file(struct thread *thread)
     return thread->epoll_file;
 }
 
-/* Marks the threads that cannot change the next draw, provided that none was killed. Looking at each in /proc would be a fifth of the
- * cost of a story.
+/* Marks the threads that cannot change the next draw, provided that none was killed. Looking at
+ * each in /proc would be a fifth of the cost of a story.
  *
  * - One that waits for the baton does nothing.
- * - One of ZeroMQ sleeps as long as its descriptor has no event, and one poll() tells that for all of them.
- * - One in poll() takes nothing from its descriptors before it has the baton. So it can report late, if it would lose this draw anyway. */
+ * - One of ZeroMQ sleeps as long as its descriptor has no event, and one poll() tells that for all
+ *   of them.
+ * - One in poll() takes nothing from its descriptors before it has the baton. So it can report
+ *   late, if it would lose this draw anyway. */
 static void mark_threads_to_skip(void)
 {
     static struct pollfd files[LIVE_THREADS_MAX];
@@ -265,8 +273,9 @@ static void forget_thread(int place)
     threads[place] = threads[--thread_count];
 }
 
-/* Returns whether the next thread can be drawn. If none is ready or due, that means that all wait. A thread that kills another passes the
- * baton on, or has exited itself, so none was killed if the holder simply waits. */
+/* Returns whether the next thread can be drawn. If none is ready or due, that means that all wait.
+ * A thread that kills another passes the baton on, or has exited itself, so none was killed if the
+ * holder simply waits. */
 static bool all_threads_wait(void)
 {
     bool is_holder_waiting = false;
@@ -293,8 +302,8 @@ static bool all_threads_wait(void)
     return true;
 }
 
-/* A yield gives up only one short slice, so it can take many until a thread runs that has had a long turn before. A look in /proc is
- * of no use until then, and costs ten times as much. */
+/* A yield gives up only one short slice, so it can take many until a thread runs that has had a
+ * long turn before. A look in /proc is of no use until then, and costs ten times as much. */
 static void yield_to_others(void)
 {
     long before = interruptions;
@@ -311,8 +320,8 @@ static void take_nap(void)
     interruptions = count_interruptions();
 }
 
-/* Returns false if the patience has run out. It counts the naps and not the time, which also passes while a busy machine keeps the whole
- * story waiting. */
+/* Returns false if the patience has run out. It counts the naps and not the time, which also passes
+ * while a busy machine keeps the whole story waiting. */
 static bool wait_until_idle(void)
 {
     for (int tries = 0;; tries++) {
@@ -351,7 +360,8 @@ static void wake_thread(int id)
     }
 }
 
-/* Wakes the thread that the seed puts first among those that are ready or due; without a seed, all of them. Returns whether there was one. */
+/* Wakes the thread that the seed puts first among those that are ready or due; without a seed, all
+ * of them. Returns whether there was one. */
 static bool wake_next_thread(void)
 {
     int first = find_next_thread();
@@ -375,8 +385,9 @@ void driver_add_terminal(int reader)
     terminals[terminal_count++] = (struct pollfd){.fd = reader, .events = POLLIN};
 }
 
-/* Waits until all that was printed to a terminal can be read. A worker of the kernel passes that on, late if the machine is busy. A poll()
- * of the terminal itself waits for that worker, and one through epoll does not. */
+/* Waits until all that was printed to a terminal can be read. A worker of the kernel passes that
+ * on, late if the machine is busy. A poll() of the terminal itself waits for that worker, and one
+ * through epoll does not. */
 static void flush_terminals(void)
 {
     if (terminal_count > 0)
@@ -396,13 +407,15 @@ static bool run_threads(void)
     return false;
 }
 
-/* Waits until the kernel has finished what the harness has set off, such as the end of a process. No thread gets the baton. */
+/* Waits until the kernel has finished what the harness has set off, such as the end of a process.
+ * No thread gets the baton. */
 void driver_settle(void)
 {
     (void)wait_until_idle();
 }
 
-/* Lets the story run until the descriptor `events` is readable or the time has come. Returns the time; all threads wait then. */
+/* Lets the story run until the descriptor `events` is readable or the time has come. Returns the
+ * time; all threads wait then. */
 int64_t driver_run(int events, int64_t until_ns)
 {
     for (;;) {

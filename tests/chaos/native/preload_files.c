@@ -1,6 +1,7 @@
-/* Makes files agree with the clock of a story (clock.h): their times, and the processor time that /proc shows. As work takes no time
- * there, it also kills the program under test in the middle of its work on folders, when the harness asks for that.
- * And it reports what is synced, so that a power cut can lose the rest (host/page_cache.py). */
+/* Makes files agree with the clock of a story (clock.h): their times, and the processor time that
+ * /proc shows. As work takes no time there, it also kills the program under test in the middle of
+ * its work on folders, when the harness asks for that. And it reports what is synced, so that a
+ * power cut can lose the rest (host/page_cache.py). */
 #undef _FORTIFY_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -31,7 +32,8 @@
 
 /* --- times of files --- */
 
-/* Returns the virtual time at which the kernel has written this real one. Different times stay different. */
+/* Returns the virtual time at which the kernel has written this real one. Different times stay
+ * different. */
 static struct timespec translate_time(struct timespec time)
 {
     int64_t real_ns = time.tv_sec * NS_PER_S + time.tv_nsec;
@@ -100,7 +102,8 @@ int statx(int folder, const char *restrict path, int flags, unsigned mask,
 
 /* --- processor time --- */
 
-/* Returns a copy of /proc/PID/stat with the time that a busy process would have used, or -1 for any other file. */
+/* Returns a copy of /proc/PID/stat with the time that a busy process would have used, or -1 for any
+ * other file. */
 static int open_busy_stat(const char *path)
 {
     char text[1024] = "", *rest;
@@ -146,8 +149,8 @@ int open(const char *path, int flags, ...)
 
 /* --- syncs --- */
 
-/* Tells the harness what has been synced, and waits until it has taken note. Inode 0 means all files of the device, and device 0
- * for all devices. */
+/* Tells the harness what has been synced, and waits until it has taken note. Inode 0 means all
+ * files of the device, and device 0 for all devices. */
 static void report_sync(dev_t device, ino_t inode, off_t length)
 {
     const struct sockaddr_un address = {AF_UNIX, SYNCS_SOCKET};
@@ -155,7 +158,8 @@ static void report_sync(dev_t device, ino_t inode, off_t length)
     int error = errno;
     int size = snprintf(text, sizeof text, "%llu %llu %lld\n", (unsigned long long)device,
                         (unsigned long long)inode, (long long)length);
-    /* A devnet's files are not the host's, and its vote would come after the harness has noted the block. */
+    /* A devnet's files are not the host's, and its vote would come after the harness has noted the
+     * block. */
     bool is_wanted =
         access(SYNCS_SOCKET, W_OK) == 0 && strcmp(program_invocation_short_name, "devnet") != 0;
     int harness = is_wanted ? socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0) : -1;

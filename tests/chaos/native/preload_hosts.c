@@ -1,6 +1,7 @@
-/* Keeps the hosts of a story apart. They share their process ids, since the clock needs that, and differ in their root folders
- * (machine/roots.py). So on such a host, /proc lists only the processes that have the same root, and no devnet. They also share
- * the loopback, on which connections across a link that is cut (networks/links.py) are refused here. */
+/* Keeps the hosts of a story apart. They share their process ids, since the clock needs that, and
+ * differ in their root folders (machine/roots.py). So on such a host, /proc lists only the
+ * processes that have the same root, and no devnet. They also share the loopback, on which
+ * connections across a link that is cut (networks/links.py) are refused here. */
 #undef _FORTIFY_SOURCE
 #include <dirent.h>
 #include <dlfcn.h>

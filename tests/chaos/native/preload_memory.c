@@ -1,5 +1,6 @@
-/* Keeps the programs of a story from handing memory back to the system, which they do to stay small. No story judges their size, and
- * mapping the same pages again and again would be a tenth of its cost. Outside of a story it changes nothing. */
+/* Keeps the programs of a story from handing memory back to the system, which they do to stay
+ * small. No story judges their size, and mapping the same pages again and again would be a tenth of
+ * its cost. Outside of a story it changes nothing. */
 #include <dlfcn.h>
 #include <malloc.h>
 #include <stdbool.h>
@@ -19,7 +20,8 @@ int malloc_trim(size_t pad)
     return story_clock ? 0 : real(pad);
 }
 
-/* Code that is cut into many mappings makes each fork() slow, and code that was dropped has to be mapped again. */
+/* Code that is cut into many mappings makes each fork() slow, and code that was dropped has to be
+ * mapped again. */
 int madvise(void *address, size_t length, int advice)
 {
     FIND_REAL(madvise);

@@ -1,5 +1,6 @@
-/* Lets only the thread with the baton run (clock.h), so that the kernel's scheduler decides nothing. A thread loses the baton by blocking,
- * and waits for it when it begins or wakes up. preload_time.c does the same for waits with a timeout. Without a seed it changes nothing. */
+/* Lets only the thread with the baton run (clock.h), so that the kernel's scheduler decides
+ * nothing. A thread loses the baton by blocking, and waits for it when it begins or wakes up.
+ * preload_time.c does the same for waits with a timeout. Without a seed it changes nothing. */
 #undef _FORTIFY_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -26,7 +27,8 @@ static bool is_ordered(void)
     return story_clock && story_clock->seed != 0 && !is_waiting;
 }
 
-/* A child of vfork() shares the memory of its parent, and so its id here. That is right: it runs in the parent's place. */
+/* A child of vfork() shares the memory of its parent, and so its id here. That is right: it runs in
+ * the parent's place. */
 pid_t get_own_thread(void)
 {
     if (own_thread == 0)
@@ -56,7 +58,8 @@ bool await_baton(void)
     return true;
 }
 
-/* Lets the kernel finish what this thread has set off, such as the end of a process, before anyone can see it half done. */
+/* Lets the kernel finish what this thread has set off, such as the end of a process, before anyone
+ * can see it half done. */
 static void pass_baton(void)
 {
     if (is_ordered())

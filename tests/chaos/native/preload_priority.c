@@ -1,5 +1,6 @@
-/* Gives each new session the priority of the harness, which is process 1. Linux schedules each session separately and at the normal priority,
- * so a dozen agents and nodes on the clock would otherwise take the processor from tests that run in real time. */
+/* Gives each new session the priority of the harness, which is process 1. Linux schedules each
+ * session separately and at the normal priority, so a dozen agents and nodes on the clock would
+ * otherwise take the processor from tests that run in real time. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -7,7 +8,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* Not every kernel has the file, and only root may write it more than ten times a second. The session then has the normal priority. */
+/* Not every kernel has the file, and only root may write it more than ten times a second. The
+ * session then has the normal priority. */
 static void pass_priority_to_session(void)
 {
     char nice[16];

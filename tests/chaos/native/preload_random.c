@@ -1,4 +1,5 @@
-/* Gives the processes of a story random bytes that its seed fixes (clock.h). Outside of a story it changes nothing. */
+/* Gives the processes of a story random bytes that its seed fixes (clock.h). Outside of a story it
+ * changes nothing. */
 #undef _FORTIFY_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -15,7 +16,8 @@
 
 #include "tests/chaos/native/clock.h"
 
-/* The bytes differ between processes, and between the programs that one process runs one after the other. */
+/* The bytes differ between processes, and between the programs that one process runs one after the
+ * other. */
 ssize_t getrandom(void *buffer, size_t size, unsigned flags)
 {
     FIND_REAL(getrandom);
@@ -35,8 +37,8 @@ int getentropy(void *buffer, size_t size)
     return getrandom(buffer, size, 0) == (ssize_t)size ? 0 : -1;
 }
 
-/* The C library draws the name from sources of its own, and messages can show it. Like that library, this calls the kernel directly, so a
- * temporary folder is no moment for a kill. */
+/* The C library draws the name from sources of its own, and messages can show it. Like that
+ * library, this calls the kernel directly, so a temporary folder is no moment for a kill. */
 char *mkdtemp(char *pattern)
 {
     FIND_REAL(mkdtemp);

@@ -1,4 +1,5 @@
-/* Replaces the C library's clocks and waits with the clock of a story (clock.h). Outside of a story it changes nothing. */
+/* Replaces the C library's clocks and waits with the clock of a story (clock.h). Outside of a story
+ * it changes nothing. */
 #undef _FORTIFY_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -23,13 +24,14 @@
 #include "tests/chaos/native/clock.h"
 
 #define TIMERS_MAX 256
-#define FAR_FUTURE                                                                                 \
-    ((struct timespec){.tv_sec = 2 * CLOCK_EPOCH_NS / NS_PER_S}) /* on any real clock */
+/* on any real clock */
+#define FAR_FUTURE ((struct timespec){.tv_sec = 2 * CLOCK_EPOCH_NS / NS_PER_S})
 
 struct clock_shared *story_clock;
 static int64_t slowness = 1;
 
-/* A timerfd is an eventfd here. The thread that has set it writes to it, when it waits and the time has come. */
+/* A timerfd is an eventfd here. The thread that has set it writes to it, when it waits and the time
+ * has come. */
 struct timer {
     bool is_wall_clock;
     pid_t thread;
@@ -40,8 +42,8 @@ static int timer_count;                 /* the highest of them, plus one */
 
 static _Thread_local bool inside_zmq_poll, zmq_poll_timed_out;
 
-/* The real time at which this thread's wait for a condition ends. No signal interrupts that wait, but the C library reads the time
- * again after each. */
+/* The real time at which this thread's wait for a condition ends. No signal interrupts that wait,
+ * but the C library reads the time again after each. */
 static _Thread_local struct timespec condition_limit;
 
 static void end_wait(int number)
@@ -175,7 +177,8 @@ static int64_t fire_due_timers(pid_t thread)
 
 /* --- waits --- */
 
-/* Calls the real function, which blocks with this mask of signals and without a timeout, or not at all if the mask is NULL. */
+/* Calls the real function, which blocks with this mask of signals and without a timeout, or not at
+ * all if the mask is NULL. */
 typedef int blocking_call(void *arguments, const sigset_t *mask);
 
 static int64_t round_up_deadline(int64_t deadline_ns)
@@ -187,7 +190,8 @@ static int64_t round_up_deadline(int64_t deadline_ns)
     return (deadline_ns + grid_ns - 1) / grid_ns * grid_ns;
 }
 
-/* timeout_ns below 0: none. The handler is set each time, because programs reset all handlers in their children. */
+/* timeout_ns below 0: none. The handler is set each time, because programs reset all handlers in
+ * their children. */
 static int wait_on_clock(blocking_call *call, void *arguments, int64_t timeout_ns,
                          const sigset_t *given_mask)
 {
@@ -228,7 +232,8 @@ struct poll_arguments {
     nfds_t count;
 };
 
-/* Ends a wait for descriptors. While the thread waited for the baton, more of them can have become ready, so it looks again. */
+/* Ends a wait for descriptors. While the thread waited for the baton, more of them can have become
+ * ready, so it looks again. */
 static int look_with_baton(int result, blocking_call *call, void *arguments)
 {
     if (!await_baton() || result <= 0 || (result = call(arguments, NULL)) != 0)
@@ -277,8 +282,8 @@ int __poll_chk(struct pollfd *files, nfds_t count, int timeout_ms, size_t room)
     return poll(files, count, timeout_ms);
 }
 
-/* ZeroMQ reads the clock only if the processor's own counter has moved far enough, and would otherwise wait a second time. So poll()
- * leaves it with an error when the time is over. */
+/* ZeroMQ reads the clock only if the processor's own counter has moved far enough, and would
+ * otherwise wait a second time. So poll() leaves it with an error when the time is over. */
 int zmq_poll(zmq_pollitem_t *items, int count, long timeout_ms)
 {
     FIND_REAL(zmq_poll);
@@ -295,7 +300,8 @@ struct epoll_arguments {
     int room;
 };
 
-/* Returns where this thread says that it waits on the descriptor. The driver sees that only for a thread of ZeroMQ. */
+/* Returns where this thread says that it waits on the descriptor. The driver sees that only for a
+ * thread of ZeroMQ. */
 static struct clock_epoll *find_own_epoll(int file)
 {
     static _Thread_local struct clock_epoll unseen, *own;
@@ -439,7 +445,8 @@ struct condition_arguments {
     pthread_mutex_t *mutex;
 };
 
-/* Always succeeds, as a wait for a condition may end early. A second wait could miss the signal of another thread. */
+/* Always succeeds, as a wait for a condition may end early. A second wait could miss the signal of
+ * another thread. */
 static int call_condition(void *arguments, const sigset_t *mask)
 {
     FIND_REAL(pthread_cond_timedwait);

@@ -1,4 +1,5 @@
-/* A process that does what the harness tells it (puppets.py). Copies of it are the node's binaries, and commands such as systemctl.
+/* A process that does what the harness tells it (puppets.py). Copies of it are the node's binaries,
+ * and commands such as systemctl.
  *
  *     it is told      and
  *     say TEXT        prints a line
