@@ -82,7 +82,7 @@ def play_day(host: LargeHost, day: int, last_block: int) -> Usage:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("--blocks", type=int, default=100_000)
     parser.add_argument("--days", type=int, default=7)
     parser.add_argument("--block-time", type=float, default=Shape.block_s, help="in seconds")

@@ -173,7 +173,7 @@ def run_figure(name: str, program: Path, options: argparse.Namespace) -> str:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("figures", nargs="*", help=f"of {', '.join(FIGURES)}; default all")
     parser.add_argument("--released", type=Path, help="the program of 0.4.0; default: build it")
     parser.add_argument("--requests", type=int, default=50, help="for the waits; one each epoch")

@@ -91,7 +91,7 @@ def measure_tables() -> Iterator[bool]:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("--validators", type=int, default=100)
     parser.add_argument("--runs", type=int, default=10)
     parser.add_argument("kinds", nargs="*", metavar="KIND", help=f"any of: {'; '.join(KINDS)}; tables")

@@ -105,7 +105,7 @@ def describe_failed_upgrade(place: Place, way: str) -> str:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0] if __doc__ else None)
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("--gb", type=float, nargs="+", default=[0.1, 2])
     parser.add_argument("--rounds", type=int, default=3)
     add_agent_option(parser)

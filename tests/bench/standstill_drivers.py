@@ -85,7 +85,7 @@ def format_times(times: list[float]) -> str:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0] if __doc__ else None)
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--gb", type=float, default=0.1)
     parser.add_argument("drivers", nargs="*", help=f"of {', '.join(DRIVERS)}; default all")

@@ -97,7 +97,7 @@ def measure_live(mocks: MockAgents, file: str, seconds: float) -> tuple[float, f
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("--seconds", type=float, default=12, help="how long the live view runs for each fleet")
     options = parser.parse_args()
     need_stagger()

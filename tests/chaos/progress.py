@@ -33,7 +33,8 @@ class Progress:
     def format_line(self) -> str:
         line = f"{self.done} of {self.total} stories done, {self.failed} failed"
         if self.earlier < self.done < self.total:
-            line += f", about {format_duration((self.read_clock() - self.began_at) / (self.done - self.earlier) * (self.total - self.done))} left"
+            each_s = (self.read_clock() - self.began_at) / (self.done - self.earlier)
+            line += f", about {format_duration(each_s * (self.total - self.done))} left"
         return line
 
     def show(self) -> None:

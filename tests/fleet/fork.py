@@ -505,7 +505,7 @@ def there_and_back(fleet: ForkFleet, bad: str, kills: int) -> None:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0] if __doc__ else None)
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("--validators", type=int, default=4)
     parser.add_argument("--block-time", default="500ms")
     parser.add_argument("--broken", default="no-start", help="how the second version fails, as stagger devnet has it")

@@ -247,7 +247,7 @@ def upgrade(fleet: StormFleet, number: int, rng: random.Random) -> str:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0] if __doc__ else None)
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("--validators", type=int, default=7)
     parser.add_argument("--upgrades", type=int, default=3, help="one after the other, in one network")
     parser.add_argument("--block-time", default="500ms")

@@ -50,7 +50,7 @@ def count_most_validators_down(fleet: Fleet, first: int) -> int:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("--validators", type=int, default=8)
     options = parser.parse_args()
     need_stagger()

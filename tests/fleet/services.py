@@ -145,7 +145,7 @@ def play_without_turns(fleet: BesideFleet) -> None:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0] if __doc__ else None)
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("--rolling", action="store_true", help="a plan for which no chain stops")
     parser.add_argument("--no-turns", action="store_true", help="no turn comes before the halt")
     parser.add_argument("--hard", action="store_true", help="commands that fail, hang, and lose their agent")

@@ -158,7 +158,7 @@ STORIES = {"fork": (fork, RealNet, [NEXT, AGAIN, BROKEN]), "switch": (switch, Re
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0] if __doc__ else None)
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("story", nargs="?", choices=STORIES, default="fork")
     parser.add_argument("--kills", type=int, default=0, help="of agents and nodes, at each halt")
     parser.add_argument("--seed", type=int, default=int(time.time()))

@@ -157,7 +157,7 @@ class Rollout:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("case", choices=("good", *STARTS))
     case = parser.parse_args().case
     need_stagger()

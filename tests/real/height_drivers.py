@@ -75,7 +75,7 @@ def check_host(host: DriverHost) -> None:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0] if __doc__ else None)
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("drivers", nargs="*", help=f"of {', '.join(HOSTS)}; default all")
     names = parser.parse_args().drivers or list(HOSTS)
     need_stagger()

@@ -281,7 +281,7 @@ def merge_table_rows(rows: dict[str, list[str]]) -> str:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0] if __doc__ else None)
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("--write", action="store_true")
     parser.add_argument("hosts", nargs="*")
     options = parser.parse_args()

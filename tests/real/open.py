@@ -131,7 +131,7 @@ def kill_random_agent_or_node(fleet: OpenFleet, rng: random.Random) -> None:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("--sdk", choices=("0.46", "0.50"), default="0.46")
     parser.add_argument("--agents", type=int, default=len(STAKES))
     parser.add_argument("--kills", type=int, default=5)

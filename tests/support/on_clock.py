@@ -87,7 +87,7 @@ def run_on_clock(words: list[str], grid_s: float, build: Path) -> int:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("--grid", type=float, default=GRID_S, help="waits end on a multiple of so many seconds; a finer grid costs more")
     parser.add_argument("command")
     parser.add_argument("arguments", nargs=argparse.REMAINDER)

@@ -167,7 +167,7 @@ def list_host_rows():
     judge = (SOURCE / "tests" / "chaos" / "judge" / "__init__.py").read_text()
     broken = re.findall(r"^([A-Z_]+)  .*\n    by chaos ([a-z-]+) (\d+)$", (SOURCE / "tests" / "mutations" / "variants.txt").read_text(), re.MULTILINE)
     networks = (SOURCE / "tests" / "chaos" / "networks" / "judge.py").read_text()
-    checks = re.findall(r'"([a-z-]+)"[:,] (check_\w+)', judge + networks)
+    checks = re.findall(r'"([a-z-]+)"[:,]\s+(check_\w+)', judge + networks)
     return [row(f"`{name}`", ", ".join(f"`{function}()`" for checked, function in checks if checked == name),
                 ", ".join(f"{variant} (seed {seed})" for variant, by, seed in broken if by == name)) for name in dict(checks)]
 

@@ -5,6 +5,7 @@
 No row here says "run for real". A row gets that from a pass of one of its tests in tests/data/results.json, which tests/tools/record.py
 writes, or from its host in tests/real/hosts.tsv, which tests/real/host_lifecycle.py writes. Versions come from tests/real/peers.
 """
+import ast
 import json
 import re
 from dataclasses import dataclass
@@ -86,7 +87,8 @@ FOOT = "\n<!-- Written by `python3 -m tests.tools.tested`. -->\n"
 
 def list_commands() -> dict[str, str]:
     """Returns for each test of tests/real how a command ends that runs the whole test without ctest."""
-    scripts = re.findall(r'(?m)^ +"(\S+)": "(tests\..*)",$', (REAL / "test_scripts.py").read_text())
+    nodes = ast.walk(ast.parse((REAL / "test_scripts.py").read_text()))
+    scripts = ast.literal_eval(next(node for node in nodes if isinstance(node, ast.Dict)))
     files = re.findall(r"stagger_pytest\((\S+) real \d+ (\S+\.py)", (REAL / "CMakeLists.txt").read_text())
     return dict(scripts) | {name: f"tests/real/{file}" for name, file in files}
 
